@@ -9,7 +9,6 @@ import { earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { findObstacles, sayLostPods } from '../move/index.ts';
 import {
-  allowedFailures,
   countMissing,
   reportsDeadline,
   startDeadlines,
@@ -22,7 +21,7 @@ import {
   isPromoted,
   LISTED_MESSAGE_MAX,
 } from '../state/index.ts';
-import { countUnreleased } from '../waves/index.ts';
+import { countUnreleased, exceedsMaxFailures } from '../waves/index.ts';
 import { type Wait, waitAndKeepBake, waitAndResetBake, waitForAnswers } from './await-pods.ts';
 import { type Evidence, weighFailures } from './evidence.ts';
 import { findSingleFailure, judgeBake } from './judge-bake.ts';
@@ -76,11 +75,10 @@ function failureOfGates(view: ActiveView, failed: readonly GateVerdict[]): Failu
   };
 }
 
-/** `rollout.forgiven` counts the failures that a person accepted by a promotion. */
-function hasTooManyFailures({ policy, pods, rollout, answers }: ActiveView): boolean {
+function hasTooManyFailures(view: ActiveView): boolean {
+  if (exceedsMaxFailures(view)) return true;
+  const { rollout, answers } = view;
   const failures = answers.filter(({ answer }) => answer.kind === 'failed').length;
-  const allowed = allowedFailures(policy.maxFailures, startedPods(pods).length) + rollout.forgiven;
-  if (failures > allowed) return true;
 
   // A wave in which all pods fail proves nothing, so it fails even within `maxFailures`.
   const haveAllFailed = failures > 0 && failures === answers.length;

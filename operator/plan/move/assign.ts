@@ -22,6 +22,7 @@ import { currentHold, currentStop, holdOfRetries } from '../holds/index.ts';
 import {
   awaitsApp,
   awaitsLogin,
+  byName,
   createAssignment,
   hasRefused,
   isExhausted,
@@ -46,8 +47,8 @@ import { isOldCanary, podsThatSkipStable } from './skip-stable.ts';
 
 type Admission = {
   readonly admitted: ReadonlyMap<Uid, Attempt>;
-  /** Pods that stay on a superseded revision until there is budget. */
-  readonly waiting: ReadonlySet<Uid>;
+  /** Pods that stay on a superseded revision: there is no budget yet, or stable may break them. */
+  readonly staying: ReadonlySet<Uid>;
   /** Pods that go back to stable now. */
   readonly returning: ReadonlySet<TargetPod>;
   /** What is left for pods that catch up with stable. */
@@ -61,12 +62,11 @@ export function assignRevisions(view: View): readonly Assignment[] {
   const pods = view.pods.filter((pod) =>
     mayBeAssigned(view, pod, inWave.has(pod) ? candidate : stable),
   );
-  const admission = candidate === null ? admitNobody(view) : admitPods(view, candidate, reached);
-  const keptOffStable = new Set(podsThatSkipStable(view).map(({ uid }) => uid));
+  const admission = admitPods(view, reached);
   // The pods take budget in turn, so their order must be the same in each reconcile.
   return pods
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .map((pod) => assignPod(view, pod, admission, keptOffStable))
+    .toSorted(byName)
+    .map((pod) => assignPod(view, pod, admission))
     .filter((assignment) => assignment !== null);
 }
 
@@ -76,12 +76,7 @@ function mayBeAssigned(view: View, pod: TargetPod, wanted: Revision | null): boo
   return wanted !== null && !needsSending(pod, createAssignment(view, pod, wanted));
 }
 
-function assignPod(
-  view: View,
-  pod: TargetPod,
-  admission: Admission,
-  keptOffStable: ReadonlySet<Uid>,
-): Assignment | null {
+function assignPod(view: View, pod: TargetPod, admission: Admission): Assignment | null {
   const { candidate, stable } = view;
   const { uid, name, managed, link, role } = pod;
   if (!managed || role === 'ignored' || pod.isLost) return null;
@@ -96,24 +91,16 @@ function assignPod(
   if (candidate !== null && attempt !== undefined)
     return { uid, pod: name, revision: candidate, attempt };
 
-  // The pod waits for budget on a superseded revision, or stable may break it.
-  const keepsItsRevision = admission.waiting.has(uid) || keptOffStable.has(uid);
-  if (stable === null || keepsItsRevision) return null;
+  if (stable === null || admission.staying.has(uid)) return null;
   const toStable = createAssignment(view, pod, stable);
-  return getsStableNow(view, pod, toStable, admission) ? toStable : null;
+  // A pod that is booting, or has stable or its assignment already, needs no budget.
+  const needsReload = pod.phase === 'running' && needsSending(pod, toStable);
+  return !needsReload || reloadsStableNow(view, pod, admission) ? toStable : null;
 }
 
 /** Whether a pod outside the wave gets stable in this reconcile. That may take from the budget. */
-function getsStableNow(
-  view: View,
-  pod: TargetPod,
-  toStable: Assignment,
-  { returning, budget }: Admission,
-): boolean {
-  const { phase, link, running } = pod;
-  // A pod that is booting, or has stable or its assignment already, needs no budget.
-  const needsReload = phase === 'running' && needsSending(pod, toStable);
-  if (!needsReload) return true;
+function reloadsStableNow(view: View, pod: TargetPod, { returning, budget }: Admission): boolean {
+  const { link, running } = pod;
   // In a restart the candidate is stable, so the pod waits for its wave.
   if (currentRestart(view.rollout)?.isBehind(pod, view.stable)) return false;
   if (hasToGoBack(view, pod)) return returnsAtOnce(view, pod) || returning.has(pod);
@@ -136,43 +123,41 @@ function isStableBeingUndone({ candidate, rollout }: View): boolean {
   return candidate !== null && rollout.noWaves === 'GoingBack';
 }
 
-/** The admission between rollouts. Pods may catch up with stable even while a source is missing. */
-function admitNobody(view: View): Admission {
-  const returning = chooseReturning(view, findSentBack(view, view.pods));
-  return {
-    admitted: new Map(),
-    waiting: new Set(),
-    returning: new Set(returning),
-    budget: createBudget(view, { isHeld: currentStop(view) !== null, returning }),
-  };
-}
-
 /** Each reached pod, in order, is admitted, waits on a superseded revision, or is turned away. */
-function admitPods(view: View, candidate: Revision, reached: readonly TargetPod[]): Admission {
+function admitPods(view: View, reached: readonly TargetPod[]): Admission {
+  const { candidate } = view;
   const inWave = new Set(reached);
   const outsideWave = view.pods.filter((pod) => !inWave.has(pod) && !hasSlot(view, pod));
   const returning = chooseReturning(view, findSentBack(view, outsideWave));
-  const budget = createBudget(view, { isHeld: currentHold(view) !== null, returning });
+  // Between rollouts, pods may catch up with stable even while a source is missing.
+  const hold = candidate === null ? currentStop(view) : currentHold(view);
+  const budget = createBudget(view, hold !== null, returning);
+  const admitted = new Map<Uid, Attempt>();
+  const staying = new Set(podsThatSkipStable(view).map(({ uid }) => uid));
+  const admission = { admitted, staying, returning: new Set(returning), budget };
+  if (candidate === null) return admission;
+
   // A failed login holds the rollout, and only a retry can end that hold.
   const loginBudget = reached.some((pod) => awaitsLogin(view, pod) && pod.link.kind === 'connected')
-    ? createBudget(view, { isHeld: holdOfRetries(view) !== null, returning })
+    ? createBudget(view, holdOfRetries(view) !== null, returning)
     : budget;
-  const admitted = new Map<Uid, Attempt>();
-  const waiting = new Set<Uid>();
+  // A pod may wait on a superseded revision that has not failed. That saves it one reload.
+  const mayWait = (pod: TargetPod) =>
+    isOnSuperseded(pod, view) && !isQuarantined(view, pod.running?.revision ?? '');
   const turnedAway: TargetPod[] = [];
   for (const pod of reached) {
     const attempt = tryToAdmit(view, pod, candidate, awaitsLogin(view, pod) ? loginBudget : budget);
     if (attempt !== null) admitted.set(pod.uid, attempt);
-    else if (mayStayOnSuperseded(view, pod) && budget.isFreedSoon()) waiting.add(pod.uid);
+    else if (mayWait(pod) && budget.isFreedSoon()) staying.add(pod.uid);
     else turnedAway.push(pod);
   }
 
   const sentBack = new Set(findSentBack(view, turnedAway));
-  if (sentBack.size === 0) return { admitted, waiting, returning: new Set(returning), budget };
+  if (sentBack.size === 0) return admission;
   // The pods that are sent back to stable use budget too. So count again, with those pods outside
   // the wave.
   const remaining = reached.filter((pod) => !sentBack.has(pod));
-  return admitPods(view, candidate, remaining);
+  return admitPods(view, remaining);
 }
 
 /**
@@ -195,11 +180,6 @@ function tryToAdmit(
   if (!needsBudget || budget.take(pod)) return nextAttempt(view, pod, candidate);
   // There is no budget. Repeating the refused attempt keeps a pod in the wave, and sends nothing.
   return wantsRetry && refused !== null ? refused.attempt : null;
-}
-
-/** A pod may wait on a superseded revision that has not failed. That saves it one reload. */
-function mayStayOnSuperseded(view: View, pod: TargetPod): boolean {
-  return isOnSuperseded(pod, view) && !isQuarantined(view, pod.running?.revision ?? '');
 }
 
 /** Those of `pods` that have to go back to stable, and have not been asked yet. */

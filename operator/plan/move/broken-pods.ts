@@ -28,14 +28,29 @@ export function countTolerated(
   // A pod that has reported no revision counts as being on stable.
   const isOnStable = (pod: TargetPod) => pod.running === null || runsStable(pod, snapshot);
   const broken = unready.filter((pod) => isOnStable(pod) && isDown(pod, snapshot));
-  if (snapshot.candidate === null) return toleratedInRollback(snapshot, owner, broken);
+  const successors = findAwaitedSuccessors(snapshot, owner);
+  const isOld = (pod: TargetPod) => wasUnreadyBefore(snapshot.rollout, pod);
+
+  if (snapshot.candidate === null) {
+    // A rollback has to end, so it tolerates every broken pod, except one successor for each
+    // detached pod: that replacement is still under way, and so uses the budget. With 3 new pods
+    // that never became Ready and 1 detached pod, it tolerates 2. Known successors always count as
+    // new, because they seem older than the rollout if the cluster's clocks are behind ours.
+    const isNew = (pod: TargetPod) => !isOld(pod) || successors.includes(pod);
+    const possibleSuccessors = broken.filter((pod) => isNew(pod) && isYetToServe(pod));
+    return broken.length - Math.min(possibleSuccessors.length, owner.detached.length);
+  }
+
   // A successor that may still be starting uses the surge. One that has surely failed must not
   // block the candidate, which may be its fix.
-  const starting = findAwaitedSuccessors(snapshot, owner).filter(
+  const starting = successors.filter(
     (pod) => pod.pin?.trouble == null && snapshot.now < surelyLateAt(pod, snapshot.policy),
   );
+  // A rollout tolerates all pods that broke before it, and up to `maxUnavailable` that have broken
+  // since. With 2 from before, 3 since and a limit of 1, that makes 3.
   const others = broken.filter((pod) => !starting.includes(pod));
-  return toleratedInRollout(snapshot, owner, others);
+  const limit = allowedUnavailable(snapshot.policy.maxUnavailable, owner.wanted);
+  return Math.min(others.length, others.filter(isOld).length + limit);
 }
 
 const CLOCK_SKEW_MS = 30_000;
@@ -43,40 +58,6 @@ const CLOCK_SKEW_MS = 30_000;
 /** When a new pod has used up its timeout, even if the cluster's clocks are behind ours. */
 export function surelyLateAt(pod: TargetPod, policy: Policy): Millis {
   return graceEndsAt(pod, policy) + CLOCK_SKEW_MS;
-}
-
-/**
- * All pods that broke before the rollout, and up to `maxUnavailable` that have broken since. With 2
- * from before, 3 since and a limit of 1, that makes 3.
- */
-function toleratedInRollout(
-  { policy, rollout }: Snapshot,
-  { wanted }: Owner,
-  broken: readonly TargetPod[],
-): number {
-  const before = broken.filter((pod) => wasUnreadyBefore(rollout, pod)).length;
-  const since = broken.length - before;
-  return before + Math.min(since, allowedUnavailable(policy.maxUnavailable, wanted));
-}
-
-/**
- * A rollback has to end, so it tolerates every broken pod, except one successor for each detached
- * pod: that replacement is still under way, and so uses the budget. With 3 new pods that never
- * became Ready and 1 detached pod, it tolerates 2.
- */
-function toleratedInRollback(
-  snapshot: Snapshot,
-  owner: Owner,
-  broken: readonly TargetPod[],
-): number {
-  // A pod is new if it was created or became unready during the rollout. Known successors always
-  // count as new, because they seem older than the rollout if the cluster's clocks are behind ours.
-  const knownSuccessors = findAwaitedSuccessors(snapshot, owner);
-  const isNew = (pod: TargetPod) =>
-    !wasUnreadyBefore(snapshot.rollout, pod) || knownSuccessors.includes(pod);
-  const possibleSuccessors = broken.filter((pod) => isNew(pod) && isYetToServe(pod));
-  const replacementsUnderWay = Math.min(possibleSuccessors.length, owner.detached.length);
-  return broken.length - replacementsUnderWay;
 }
 
 function wasUnreadyBefore({ startedAt }: Rollout, { unreadySince, bornAt }: TargetPod): boolean {

@@ -69,17 +69,11 @@ function capOfOlderSet(
   const isAwaitingRollout = release.triedWith === null;
   const starting = findStarting(pods, set).filter((pod) => isAwaitingRollout || isServing(pod));
   const neededNow = Math.min(available + starting.length, shortfall, sizeOf(set));
-  // Only a Ready pod can stand in for a stable pod that may go at any moment.
-  const neededSoon = Math.min(available, shortfall + countStableAtRisk(release, pods));
+  // While a release moves, the controller may remove the stable pods above their floor at any time.
+  // Only a Ready pod can stand in for them.
+  const aboveFloor = Math.max(0, countAvailable(pods, release.from) - floorOf(release));
+  const neededSoon = Math.min(available, shortfall + (release.stage === 'open' ? aboveFloor : 0));
   return Math.max(0, neededNow, neededSoon);
-}
-
-/**
- * While a release moves, the controller may remove the stable pods above their floor at any time.
- */
-function countStableAtRisk(release: Release, pods: readonly TargetPod[]): number {
-  if (release.stage !== 'open') return 0;
-  return Math.max(0, countAvailable(pods, release.from) - floorOf(release));
 }
 
 /**

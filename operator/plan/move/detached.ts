@@ -9,10 +9,10 @@
  * | exceeds the surge, or takes the room that a successor needs  | `evict`    |
  * | is any other                                                 | `keep`     |
  *
- * `delete` becomes `deleteOrReattach` if the API server has refused it: see `needsSetToDelete`.
+ * `delete` becomes `deleteOrReattach` if the API server has refused it: see {@link chooseDelete}.
  */
 
-import type { Owner, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import type { Owner, RemovedPod, Restarts, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { currentNoRoom, keepsOnlyPod } from '../holds/index.ts';
 import {
   byOwner,
@@ -26,12 +26,15 @@ import {
   withUnaffectedPods,
 } from '../pods/index.ts';
 import { openReleases } from '../releases/index.ts';
-import { type Snapshot, type View, wasGivenUp } from '../state/index.ts';
+import { type View, wasGivenUp } from '../state/index.ts';
 import { rollingOwners } from './busy-workloads.ts';
 import { isFailurePending, keepsStableInRollback, listStableDetached } from './keep-stable.ts';
 import { countSurplus, hasNoRoom } from './surplus.ts';
 
 type DetachedOutcome = 'keep' | 'delete' | 'deleteOrReattach' | 'evict' | 'reattach';
+
+/** `pods` are the workload's pods that are still in its ReplicaSets. */
+type WorkloadPods = { readonly owner: Owner; readonly pods: readonly TargetPod[] };
 
 /** The detached pods that go or return now. No pod is in two lists. */
 export function endDetachedPods(
@@ -40,7 +43,7 @@ export function endDetachedPods(
   const podsByOwner = byOwner(withUnaffectedPods(view));
   const decided = view.owners
     .filter(({ detached }) => detached.length > 0)
-    .flatMap((owner) => decideForWorkload(view, owner, podsByOwner(owner)));
+    .flatMap((owner) => decideForWorkload(view, { owner, pods: podsByOwner(owner) }));
   const listWith = (wanted: DetachedOutcome) =>
     decided.filter(({ outcome }) => outcome === wanted).map(({ uid }) => uid);
   return {
@@ -51,49 +54,38 @@ export function endDetachedPods(
   };
 }
 
-/** `pods` are the workload's pods that are still in its ReplicaSets. */
-function decideForWorkload(view: View, owner: Owner, pods: readonly TargetPod[]) {
-  const replaced = listReplaced(view, owner, pods);
-  const inTheWay = listInTheWay(view, owner, pods);
+function decideForWorkload(view: View, workload: WorkloadPods) {
+  const { owner, pods } = workload;
+  // One detached pod is replaced for each pod that serves beyond the replicas. But the old pod of a
+  // single replica may stay through the bakes: see spare.ts.
+  const surplus = countSurplus(view, owner, pods);
+  const replaced = findSpare(view, owner) ? [] : pickFirstToGo(view, workload, surplus);
+  // Further pods go to keep the surge, or to make room under a quota or on full nodes. No more pods
+  // go than `maxUnavailable` allows. A negative surplus has used up a part of that.
+  const tooMany = owner.detached.length - (hasNoRoom(owner, pods) ? 0 : owner.surge);
+  const evictable = Math.min(tooMany, surplus + maxUnavailablePods(view, owner));
+  const inTheWay = keepsOnlyPod(view, owner) ? [] : pickFirstToGo(view, workload, evictable);
+  // The rollout has given up waiting for room, and tries again later: see no-room.ts.
+  const hasGivenUpOnRoom = currentNoRoom(view)?.owner === owner.name;
+
   const decide = (uid: Uid): DetachedOutcome => {
-    if (replaced.includes(uid) || isUnreadyCanary(view, uid))
-      return needsSetToDelete(view, owner, uid) ? 'deleteOrReattach' : 'delete';
-    if (belongsInSet(view, owner, pods, uid)) return 'reattach';
+    const pod = view.removed.find((it) => it.uid === uid);
+    // The pod has the candidate from an earlier rollout. It holds no slot while it is not Ready, so
+    // it would exceed the wave when it recovers.
+    const isUnreadyCanary = pod?.state === 'unready' && wasRemovedWithCandidate(pod, view);
+    if (replaced.includes(uid) || isUnreadyCanary) return chooseDelete(owner, pod);
+    if (hasGivenUpOnRoom) return 'reattach';
+    if (pod?.state === 'serving' && belongsInSet(view, workload, pod)) return 'reattach';
     return inTheWay.includes(uid) ? 'evict' : 'keep';
   };
   return owner.detached.map((uid) => ({ uid, outcome: decide(uid) }));
-}
-
-/** One detached pod is replaced for each pod that serves beyond the replicas. */
-function listReplaced(view: View, owner: Owner, pods: readonly TargetPod[]): readonly Uid[] {
-  // The old pod of a single replica may stay through the bakes: see spare.ts.
-  if (findSpare(view, owner) !== undefined) return [];
-  return pickFirstToGo(view, owner, pods, countSurplus(view, owner, pods));
-}
-
-/**
- * The pods that go to keep the surge, or to make room under a quota or on full nodes. The replaced
- * pods are the first of them.
- */
-function listInTheWay(view: View, owner: Owner, pods: readonly TargetPod[]): readonly Uid[] {
-  if (keepsOnlyPod(view, owner)) return [];
-  const allowedSurge = hasNoRoom(owner, pods) ? 0 : owner.surge;
-  const tooMany = owner.detached.length - allowedSurge;
-  // No more pods go than `maxUnavailable` allows. A negative surplus has used up a part of that.
-  const dispensable = countSurplus(view, owner, pods) + maxUnavailablePods(view, owner);
-  return pickFirstToGo(view, owner, pods, Math.min(tooMany, dispensable));
 }
 
 /**
  * Picks up to `count` detached pods: first those that serve nobody, and then the oldest. A pod on
  * stable is not picked while its successors may be failing.
  */
-function pickFirstToGo(
-  view: View,
-  owner: Owner,
-  pods: readonly TargetPod[],
-  count: number,
-): readonly Uid[] {
+function pickFirstToGo(view: View, { owner, pods }: WorkloadPods, count: number): readonly Uid[] {
   if (count <= 0) return [];
   const keepsStable = isFailurePending(view) || keepsStableInRollback(view, owner, pods);
   const kept = keepsStable ? listStableDetached(view, owner) : [];
@@ -104,31 +96,20 @@ function pickFirstToGo(
     .slice(0, count);
 }
 
-function belongsInSet(view: View, owner: Owner, pods: readonly TargetPod[], uid: Uid): boolean {
-  // The rollout has given up waiting for room, and tries again later: see no-room.ts.
-  const hasGivenUpOnRoom = currentNoRoom(view)?.owner === owner.name;
-  if (hasGivenUpOnRoom || isCanaryAgain(view, owner, pods, uid)) return true;
-  if (!hasNoRoom(owner, pods)) return false;
-  return needsNoSuccessor(view, owner, uid) || yieldsToNewTemplate(view, owner, pods, uid);
+/**
+ * If our delete was refused and the pod's ReplicaSet wants no pods, that ReplicaSet deletes the pod
+ * when it gets it back. Otherwise the pod would outlive a scale to zero, or its template.
+ */
+function chooseDelete({ templates }: Owner, pod: RemovedPod | undefined): DetachedOutcome {
+  const wantsNoPods = templates.some(({ name, size }) => name === pod?.template && size === 0);
+  return pod?.unreplaced !== undefined && wantsNoPods ? 'deleteOrReattach' : 'delete';
 }
 
-/**
- * Our delete was refused, and the pod's ReplicaSet wants no pods. That ReplicaSet deletes the pod
- * if it gets it back. Otherwise the pod would outlive a scale to zero, or its template.
- */
-function needsSetToDelete({ removed }: Snapshot, { templates }: Owner, uid: Uid): boolean {
-  const pod = removed.find((it) => it.uid === uid);
-  if (pod?.unreplaced === undefined) return false;
-  return templates.some(({ name, size }) => name === pod.template && size === 0);
-}
-
-/**
- * The pod has the candidate from an earlier rollout. It holds no slot while it is not Ready, so it
- * would exceed the wave when it recovers.
- */
-function isUnreadyCanary(snapshot: Snapshot, uid: Uid): boolean {
-  const pod = snapshot.removed.find((it) => it.uid === uid);
-  return pod?.state === 'unready' && wasRemovedWithCandidate(pod, snapshot);
+/** `pod` is detached, and serves. */
+function belongsInSet(view: View, workload: WorkloadPods, pod: RemovedPod): boolean {
+  if (isCanaryAgain(view, workload, pod)) return true;
+  if (!hasNoRoom(workload.owner, workload.pods)) return false;
+  return needsNoSuccessor(view, workload, pod) || yieldsToNewTemplate(view, workload, pod);
 }
 
 /**
@@ -139,16 +120,10 @@ function isUnreadyCanary(snapshot: Snapshot, uid: Uid): boolean {
  *
  * A pod without a pin does not qualify, because its content is only a guess.
  */
-function isCanaryAgain(
-  snapshot: Snapshot,
-  owner: Owner,
-  pods: readonly TargetPod[],
-  uid: Uid,
-): boolean {
-  const pod = servingDetached(snapshot, owner).find((it) => it.uid === uid);
-  if (pod === undefined || pod.isUnpinned || !wasRemovedWithCandidate(pod, snapshot)) return false;
+function isCanaryAgain(view: View, { owner, pods }: WorkloadPods, pod: RemovedPod): boolean {
+  if (pod.isUnpinned || !wasRemovedWithCandidate(pod, view)) return false;
   const hasNewestTemplate = pod.template === owner.templates[0]?.name;
-  const failsOnStable = (it: TargetPod) => runsStable(it, snapshot) && isFailing(it, snapshot);
+  const failsOnStable = (it: TargetPod) => runsStable(it, view) && isFailing(it, view);
   return hasNewestTemplate && pods.some(failsOnStable);
 }
 
@@ -156,19 +131,14 @@ function isCanaryAgain(
  * The pod has served on stable since before the rollout, and the reason to replace it is gone: the
  * rollout was given up, or a new template now replaces the pods of its ReplicaSet.
  */
-function needsNoSuccessor(snapshot: Snapshot, owner: Owner, uid: Uid): boolean {
-  const { removed, rollout, stable } = snapshot;
-  const { templates } = owner;
-  const pod = removed.find((it) => it.uid === uid);
-  if (pod?.state !== 'serving') return false;
-  const isLeftToRelease = openReleases(snapshot).some(({ from }) => from.name === pod.template);
+function needsNoSuccessor(view: View, { owner }: WorkloadPods, pod: RemovedPod): boolean {
+  const { rollout, stable } = view;
+  const isLeftToRelease = openReleases(view).some(({ from }) => from.name === pod.template);
   const isReplacementCalledOff = wasGivenUp(rollout) || isLeftToRelease;
-  if (!isReplacementCalledOff) return false;
-
   const isOlderThanRollout = pod.bornAt < (rollout.startedAt ?? 0);
   // A ReplicaSet that wants no pods would delete this one at once.
-  const isWantedBySet = templates.some(({ name, size = 0 }) => name === pod.template && size > 0);
-  return isOlderThanRollout && isWantedBySet && pod.on.includes(stable ?? '');
+  const isWanted = owner.templates.some(({ name, size = 0 }) => name === pod.template && size > 0);
+  return isReplacementCalledOff && isOlderThanRollout && isWanted && pod.on.includes(stable ?? '');
 }
 
 /**
@@ -176,20 +146,12 @@ function needsNoSuccessor(snapshot: Snapshot, owner: Owner, uid: Uid): boolean {
  * ReplicaSet then deletes its successor. That is no loss if the successor fails, or if it is not
  * Ready and the controller is about to replace it.
  */
-function yieldsToNewTemplate(
-  snapshot: Snapshot,
-  owner: Owner,
-  pods: readonly TargetPod[],
-  uid: Uid,
-): boolean {
+function yieldsToNewTemplate(view: View, { owner, pods }: WorkloadPods, pod: RemovedPod): boolean {
   const [newest, ...older] = owner.templates;
-  const pod = servingDetached(snapshot, owner).find((it) => it.uid === uid);
-  const oldSet = older.find(({ name }) => name === pod?.template);
+  const oldSet = older.find(({ name }) => name === pod.template);
   // Both ReplicaSets must want pods.
   if (!oldSet?.size || !newest?.size) return false;
-  const isSuccessorFailing = pods.some(
-    (it) => it.template === oldSet.name && isFailing(it, snapshot),
-  );
+  const isSuccessorFailing = pods.some((it) => it.template === oldSet.name && isFailing(it, view));
   const lacksSuccessor = countReady(pods, oldSet) < oldSet.size;
-  return isSuccessorFailing || (lacksSuccessor && rollingOwners(snapshot).includes(owner));
+  return isSuccessorFailing || (lacksSuccessor && rollingOwners(view).includes(owner));
 }

@@ -84,13 +84,16 @@ function decideForWorkload(workload: StartingWorkload, input: ExemptionInput): E
   const { template } = workload;
   const begin = (verdict: Exemption['verdict'], symptom: Symptom) =>
     planWith({ template, handle, at: now, verdict, ...symptom }, { wakeAt: now + WEBHOOK_LAG_MS });
+  // A `NoImage` exemption expires, because the registry may be back.
+  const hasExpired = ({ cause, at }: Exemption) =>
+    cause === 'NoImage' && now >= at + IMAGE_RETRY_MS;
   // `before` has the exemptions in the status. Each applies to one template with one handle.
   const exemption = input.before.find(
-    (it) => it.template === template && it.handle === handle && !hasExpired(it, now),
+    (it) => it.template === template && it.handle === handle && !hasExpired(it),
   );
 
   // If the cause is known, `Trying` is skipped.
-  const knownCause = findMissingImage(workload, now) ?? findMissingShell(workload);
+  const knownCause = findKnownCause(workload, now);
   const isAlreadyProved = exemption?.verdict === 'Proved';
   if (knownCause !== null && !isAlreadyProved) return begin('Proved', knownCause);
 
@@ -132,21 +135,10 @@ function nextSymptomAt({ refused, pods }: StartingWorkload, now: Millis): Millis
   return earliestAfter(now, times);
 }
 
-/** A `NoImage` exemption expires, because the registry may be back. */
-function hasExpired({ cause, at }: Exemption, now: Millis): boolean {
-  return cause === 'NoImage' && now >= at + IMAGE_RETRY_MS;
-}
-
-function findMissingImage({ pods }: StartingWorkload, now: Millis): Symptom | null {
-  const pod = pods.find(
-    ({ noImage, bornAt }) => noImage !== null && now >= bornAt + IMAGE_TIMEOUT_MS,
-  );
-  if (pod === undefined) return null;
-  return { cause: 'NoImage', message: `the pod did not start: ${pod.noImage}` };
-}
-
-/** Each failed hook takes the pod's grace period, so three starts could take many minutes. */
-function findMissingShell({ pods }: StartingWorkload): Symptom | null {
+function findKnownCause({ pods }: StartingWorkload, now: Millis): Symptom | null {
+  const pulling = pods.find((pod) => pod.noImage !== null && now >= pod.bornAt + IMAGE_TIMEOUT_MS);
+  if (pulling) return { cause: 'NoImage', message: `the pod did not start: ${pulling.noImage}` };
+  // Each failed hook takes the pod's grace period, so three starts could take many minutes.
   const pod = pods.find(({ lacksShell }) => lacksShell);
   return pod ? { cause: 'NotStarted', message: `the pod did not start: ${pod.trouble}` } : null;
 }
@@ -202,16 +194,12 @@ function judgeExemption(
   now: Millis,
 ): ExemptionPlan {
   const webhookKnowsAt = exemption.at + WEBHOOK_LAG_MS;
-  switch (exemption.verdict) {
-    case 'Cleared':
-      return planWith(exemption);
-    case 'Proved':
-      // The successors of deleted pods are unmanaged only once the webhook has seen the exemption.
-      if (now < webhookKnowsAt) return planWith(exemption, { wakeAt: webhookKnowsAt });
-      return planWith(exemption, { remove: failedManagedPods(pods) });
-    case 'Trying':
-      return (exemption.cause === 'Refused' ? judgeAdmission : judgeStart)(exemption, pods, now);
-  }
+  if (exemption.verdict === 'Cleared') return planWith(exemption);
+  if (exemption.verdict === 'Trying')
+    return (exemption.cause === 'Refused' ? judgeAdmission : judgeStart)(exemption, pods, now);
+  // The successors of deleted pods are unmanaged only once the webhook has seen the exemption.
+  if (now < webhookKnowsAt) return planWith(exemption, { wakeAt: webhookKnowsAt });
+  return planWith(exemption, { remove: failedManagedPods(pods) });
 }
 
 /** Proved if the API server accepts an unmanaged pod. Cleared by a managed pod, or by a timeout. */
@@ -235,7 +223,8 @@ function judgeStart(
   now: Millis,
 ): ExemptionPlan {
   const cleared = { ...exemption, verdict: 'Cleared' } as const;
-  const unmanaged = unmanagedSince(exemption.at, pods);
+  const { at } = exemption;
+  const unmanaged = unmanagedSince(at, pods);
   const startedUnmanaged = unmanaged.filter((pod) => hasStarted(pod, now));
   const startsWithSidecar = pods.some((pod) => pod.isManaged && hasStarted(pod, now));
   const restartsWithoutSidecar = startedUnmanaged.some(({ starts }) => starts.length > 1);
@@ -246,24 +235,16 @@ function judgeStart(
   // These are deleted, so that their successors get the sidecar again.
   const failedUnmanaged = unmanaged.filter(hasFailedToStart);
   if (failedUnmanaged.length > 0) return planWith(cleared, { remove: failedUnmanaged });
-  const hasNoPodCome = pods.length === 0 && now >= exemption.at + TRIAL_TIMEOUT_MS;
-  return hasNoPodCome ? planWith(cleared) : awaitUnmanagedPod(exemption, pods, now);
-}
+  const hasNoPodCome = pods.length === 0 && now >= at + TRIAL_TIMEOUT_MS;
+  if (hasNoPodCome) return planWith(cleared);
 
-/** There is no result yet. One failed pod is deleted, so that one unmanaged pod is created. */
-function awaitUnmanagedPod(
-  exemption: Exemption,
-  pods: readonly StartingPod[],
-  now: Millis,
-): ExemptionPlan {
-  const { at } = exemption;
+  // There is no result yet. One failed pod is deleted, so that one unmanaged pod is created.
   if (now < at + WEBHOOK_LAG_MS) return planWith(exemption, { wakeAt: at + WEBHOOK_LAG_MS });
   if (pods.length === 0) return planWith(exemption, { wakeAt: at + TRIAL_TIMEOUT_MS });
   const settleTimes = pods.flatMap(({ readySince }) =>
     readySince === null ? [] : readySince + SETTLED_MS,
   );
-  const hasUnmanagedPod = unmanagedSince(at, pods).length > 0;
-  const remove = hasUnmanagedPod ? [] : failedManagedPods(pods).slice(0, 1);
+  const remove = unmanaged.length > 0 ? [] : failedManagedPods(pods).slice(0, 1);
   return planWith(exemption, { wakeAt: earliestAfter(now, settleTimes), remove });
 }
 

@@ -5,15 +5,10 @@
  */
 
 import type { Owner, TargetPod, Uid } from '../../../lib/model/situation.ts';
-import {
-  allowedFailures,
-  isOnSuperseded,
-  mustRunAlone,
-  servingDetached,
-  startedPods,
-} from '../pods/index.ts';
+import { isOnSuperseded, mustRunAlone, servingDetached } from '../pods/index.ts';
 import { canRollBack } from '../releases/index.ts';
-import { isActive, type View } from '../state/index.ts';
+import { hasCandidate, type View } from '../state/index.ts';
+import { exceedsMaxFailures } from '../waves/index.ts';
 import { countReadyBeyondSets, countSurplus, hasNoRoom } from './surplus.ts';
 
 /**
@@ -22,13 +17,11 @@ import { countReadyBeyondSets, countSurplus, hasNoRoom } from './surplus.ts';
  * rollout can return to stable.
  */
 export function isFailurePending(view: View): boolean {
-  const { rollout, answers, policy, pods } = view;
-  if (!isActive(rollout)) return false;
-  const isVerdictDue = answers.some(({ answer }) => answer.kind === 'awaited' && answer.isSuspect);
-  const failed = answers.filter(({ answer }) => answer.kind === 'failed').length - rollout.forgiven;
-  const haveTooManyFailed =
-    failed > 0 && failed > allowedFailures(policy.maxFailures, startedPods(pods).length);
-  return (isVerdictDue || haveTooManyFailed) && canRollBack(view);
+  if (!hasCandidate(view)) return false;
+  const isVerdictDue = view.answers.some(
+    ({ answer }) => answer.kind === 'awaited' && answer.isSuspect,
+  );
+  return (isVerdictDue || exceedsMaxFailures(view)) && canRollBack(view);
 }
 
 /**

@@ -35,17 +35,6 @@ import { countStandIns, isFailurePending } from './keep-stable.ts';
 import { nextUnhealthy } from './next-unhealthy.ts';
 import { replacementBudget } from './replacement-budget.ts';
 
-/** What differs between an edit and a release. */
-type Rules = {
-  /** The PodDisruptionBudgets that apply. */
-  readonly budgets: readonly Budget[];
-  readonly isEarly: (pod: TargetPod) => boolean;
-};
-
-export function limitReplacements(view: View, due: readonly TargetPod[]): readonly Replacement[] {
-  return applyLimits(view, due, { budgets: view.budgets, isEarly: () => false });
-}
-
 /** In a release we act for the workload's controller, which ignores PodDisruptionBudgets. */
 export function limitReleaseReplacements(
   view: View,
@@ -63,14 +52,14 @@ export function limitReleaseReplacements(
     releases.some(({ from }) => from.name === pod.template);
   const isEarly = (pod: TargetPod) =>
     isYetToServe(pod) && (lacksContent(pod) || lacksTemplate(pod));
-  const replacements = applyLimits(view, due, { budgets: [], isEarly });
+  const replacements = limitReplacements({ ...view, budgets: [] }, due, isEarly);
   return replacements.map((it) => (it.way === 'evict' ? { ...it, way: 'delete' } : it));
 }
 
-function applyLimits(
+export function limitReplacements(
   view: View,
   due: readonly TargetPod[],
-  { budgets, isEarly }: Rules,
+  isEarly: (pod: TargetPod) => boolean = () => false,
 ): readonly Replacement[] {
   const keepsStable = due.length > 0 && isFailurePending(view);
   const isKept = (pod: TargetPod) => keepsStable && isServing(pod) && runsStable(pod, view);
@@ -81,41 +70,21 @@ function applyLimits(
   const releasesOf = Map.groupBy(view.releases, ({ owner }) => owner.name);
   return view.owners.flatMap((owner) => {
     // The functions below get a view with only the pods and the release of this workload.
-    const narrowed = {
-      ...view,
-      pods: podsOf(owner),
-      releases: releasesOf.get(owner.name) ?? [],
-    };
-    return [
-      ...deleteUnready(narrowed, owner, dueOf(owner), isEarly),
-      ...replaceServing(narrowed, owner, dueOf(owner).filter(isServing), budgets),
-    ];
+    const narrowed = { ...view, pods: podsOf(owner), releases: releasesOf.get(owner.name) ?? [] };
+    const early = dueOf(owner).filter(isEarly);
+    const unready = [...early, ...nextUnhealthy(narrowed, owner, dueOf(owner), early)];
+    return [...unready.map(toDeletion), ...replaceServing(narrowed, owner, dueOf(owner))];
   });
 }
 
-function deleteUnready(
-  view: View,
-  owner: Owner,
-  due: readonly TargetPod[],
-  isEarly: Rules['isEarly'],
-): readonly Replacement[] {
-  const early = due.filter(isEarly);
-  const unhealthy = nextUnhealthy(view, owner, due, early);
-  return [...early, ...unhealthy].map(toDeletion);
-}
-
-function replaceServing(
-  view: View,
-  owner: Owner,
-  serving: readonly TargetPod[],
-  budgets: readonly Budget[],
-): readonly Replacement[] {
+function replaceServing(view: View, owner: Owner, due: readonly TargetPod[]): Replacement[] {
+  const serving = due.filter(isServing);
   const notMissed = serving.slice(0, countStandIns(view, owner, view.pods));
   if (notMissed.length > 0) return notMissed.map(toDeletion);
 
   const wayOf = (pod: TargetPod) => wayToReplace(view, owner, pod);
   const isHeldByDisruptionBudget = (pod: TargetPod) =>
-    wayOf(pod) === 'evict' && exhaustedBudgetName(pod, budgets) !== null;
+    wayOf(pod) === 'evict' && exhaustedBudgetName(pod, view.budgets) !== null;
   return serving
     .filter((pod) => !isHeldByDisruptionBudget(pod))
     .slice(0, replacementBudget(view, owner, serving))

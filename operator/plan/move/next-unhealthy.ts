@@ -39,8 +39,21 @@ export function nextUnhealthy(
   const awaited = pods.filter(
     (pod) => !duePods.has(pod) && classifyPod(snapshot, pod) === 'starting',
   );
-  if (owner.kind === 'StatefulSet') return nextInStatefulSet(snapshot, owner, unhealthy, awaited);
-  if (haveNothingToLose(snapshot, unhealthy)) return unhealthy;
+  // A StatefulSet creates a pod only when all earlier ones are Ready, so the lowest goes first.
+  if (owner.kind === 'StatefulSet') {
+    const [first] = unhealthy.toSorted((a, b) => podOrdinal(a) - podOrdinal(b));
+    if (first === undefined) return [];
+    const isEarlier = (pod: TargetPod) => podOrdinal(pod) < podOrdinal(first);
+    // For example, web-3 needs three earlier pods if the ordinals start at 0.
+    const expectedCount = podOrdinal(first) - owner.firstOrdinal;
+    const isEarlierMissing = pods.filter(isEarlier).length !== expectedCount;
+    return isEarlierMissing || awaited.some(isEarlier) ? [] : [first];
+  }
+
+  // Pods that crash on stable are no standbys. They have nothing to lose once the candidate serves.
+  const isCandidateServing = pods.some((pod) => runsCandidate(pod, snapshot) && pod.ready);
+  const areAllCrashing = unhealthy.every((pod) => runsStable(pod, snapshot) && isCrashing(pod));
+  if (isCandidateServing && areAllCrashing) return unhealthy;
 
   const atOnce = Math.max(1, maxUnavailablePods(snapshot, owner));
   const starting = owner.missing + awaited.length;
@@ -54,30 +67,6 @@ function classifyPod(snapshot: Snapshot, pod: TargetPod): 'serving' | 'starting'
   if (hasRevisionFailed || isOnSuperseded(pod, snapshot)) return 'unhealthy';
   // A pod is down if the kubelet reports a problem, or if its time to become Ready is over.
   return isDown(pod, snapshot) ? 'unhealthy' : 'starting';
-}
-
-/** The candidate serves, and all these pods crash on stable. A pod that crashes is no standby. */
-function haveNothingToLose(snapshot: Snapshot, unhealthy: readonly TargetPod[]): boolean {
-  const isCandidateServing = snapshot.pods.some((pod) => runsCandidate(pod, snapshot) && pod.ready);
-  const areAllCrashing = unhealthy.every((pod) => runsStable(pod, snapshot) && isCrashing(pod));
-  return isCandidateServing && areAllCrashing;
-}
-
-/** A StatefulSet creates a pod only when all earlier ones are Ready, so the lowest goes first. */
-function nextInStatefulSet(
-  { pods }: Snapshot,
-  owner: Owner,
-  unhealthy: readonly TargetPod[],
-  awaited: readonly TargetPod[],
-): readonly TargetPod[] {
-  const [first] = unhealthy.toSorted((a, b) => podOrdinal(a) - podOrdinal(b));
-  if (first === undefined) return [];
-  const earlier = pods.filter((pod) => podOrdinal(pod) < podOrdinal(first));
-  // For example, web-3 needs three earlier pods if the ordinals start at 0.
-  const expectedCount = podOrdinal(first) - owner.firstOrdinal;
-  const isEarlierMissing = earlier.length !== expectedCount;
-  const isEarlierStarting = awaited.some((pod) => podOrdinal(pod) < podOrdinal(first));
-  return isEarlierMissing || isEarlierStarting ? [] : [first];
 }
 
 function podOrdinal({ ordinal = 0 }: TargetPod): number {

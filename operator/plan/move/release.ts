@@ -62,17 +62,12 @@ function nextInRelease(
     (pod) => pod.isBehind && !wasJustReplaced(pod) && gainsByReplacement(view, pod, release),
   );
 
-  const isMovedByController = keepsOldTemplate || isUnbounded(release, view.rollout);
-  if (!isMovedByController) return fillWave(view, release, behind);
-  // Each early pod's successor gets the candidate. So early pods wait until their ReplicaSet is no
-  // larger than the wave allows.
-  const early = behind.filter(hasNewTemplate);
-  return doesNewSetFitWave(view, release) ? early : [];
-}
-
-function doesNewSetFitWave(view: View, release: Release): boolean {
-  const oldCanaries = isUnbounded(release, view.rollout) ? 0 : countOldCanaries(view, release);
-  return (release.template.size ?? 0) + oldCanaries <= allowedInRelease(view, release);
+  const hasWaves = !isUnbounded(release, view.rollout);
+  if (hasWaves && !keepsOldTemplate) return fillWave(view, release, behind);
+  // The controller moves the old pods. Each early pod's successor gets the candidate, so early pods
+  // wait until their ReplicaSet is no larger than the wave allows.
+  const onCandidate = (template.size ?? 0) + (hasWaves ? countOldCanaries(view, release) : 0);
+  return onCandidate <= allowedInRelease(view, release) ? behind.filter(hasNewTemplate) : [];
 }
 
 /**

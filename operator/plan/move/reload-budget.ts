@@ -16,6 +16,7 @@ import { firstNames } from '../../../lib/model/words.ts';
 import { currentHold } from '../holds/index.ts';
 import {
   allowedUnavailable,
+  byName,
   hasReloaded,
   isSince,
   isStarted,
@@ -25,15 +26,9 @@ import {
   runsOrIsAskedFor,
   startedPods,
   timeoutMs,
+  wasOnceReady,
 } from '../pods/index.ts';
 import { lastFailure, type Snapshot } from '../state/index.ts';
-
-type BudgetOptions = {
-  /** During a hold, the budget is 0. */
-  readonly isHeld: boolean;
-  /** Pods that are about to go back to stable. They come first: see {@link chooseReturning}. */
-  readonly returning: readonly TargetPod[];
-};
 
 export type ReloadBudget = {
   /** Reserves budget for the pod. Returns false if none is left. */
@@ -43,20 +38,18 @@ export type ReloadBudget = {
 };
 
 /**
- * Creates the budget for reloads. A reload is no disruption, so PodDisruptionBudgets do not apply.
+ * Creates the budget for reloads, which is 0 during a hold. The pods that are `returning` to stable
+ * come first. A reload is no disruption, so PodDisruptionBudgets do not apply.
  */
 export function createBudget(
   snapshot: Snapshot,
-  { isHeld, returning }: BudgetOptions,
+  isHeld: boolean,
+  returning: readonly TargetPod[],
 ): ReloadBudget {
-  const { policy, pods, replacesPods } = snapshot;
   // `limitReplacements` applies the limit for pods that are replaced.
-  if (replacesPods) return { take: () => !isHeld, isFreedSoon: () => false };
-  const started = startedPods(pods);
-  const max = isHeld ? 0 : allowedUnavailable(policy.maxUnavailable, started.length);
-  const reloading = new Set<Uid>(
-    [...started.filter((pod) => isMidReload(snapshot, pod)), ...returning].map(({ uid }) => uid),
-  );
+  if (snapshot.replacesPods) return { take: () => !isHeld, isFreedSoon: () => false };
+  const max = isHeld ? 0 : maxReloading(snapshot);
+  const reloading = new Set([...findMidReload(snapshot), ...returning].map(({ uid }) => uid));
   const becameUnready = new Set<Uid>(podsUnreadySinceStart(snapshot).map(({ uid }) => uid));
   const mayBeDown = new Set<Uid>(findSoonServing(snapshot).map(({ uid }) => uid));
   const unavailable = reloading.union(becameUnready).union(mayBeDown);
@@ -72,6 +65,14 @@ export function createBudget(
     },
     isFreedSoon: () => reloading.size + mayBeDown.size > 0 && becameUnready.size < max,
   };
+}
+
+function maxReloading({ policy, pods }: Snapshot): number {
+  return allowedUnavailable(policy.maxUnavailable, startedPods(pods).length);
+}
+
+function findMidReload(snapshot: Snapshot): readonly TargetPod[] {
+  return snapshot.pods.filter((pod) => isStarted(pod) && isMidReload(snapshot, pod));
 }
 
 /** Pods that are reloading or coming up. They use budget for a limited time. */
@@ -100,18 +101,15 @@ export function comingUpUntil({ policy, now }: Snapshot, pod: TargetPod): Millis
  * Null if a hold explains the wait, or if the wait may soon end by itself.
  */
 export function whyReloadsWait(snapshot: Snapshot, waiting: readonly TargetPod[]): Reason | null {
-  const { policy, pods } = snapshot;
   if (currentHold(snapshot) !== null) return null;
-  const started = startedPods(pods);
-  const maySoonBeFree =
-    settleDeadlines(snapshot).length > 0 || started.some((pod) => isMidReload(snapshot, pod));
+  const maySoonBeFree = settleDeadlines(snapshot).length > 0 || findMidReload(snapshot).length > 0;
   if (maySoonBeFree) return null;
   // Unready pods do not block a pod that is unready itself.
   if (waiting.some(({ ready }) => !ready)) return null;
   const unready = podsUnreadySinceStart(snapshot);
-  if (unready.length < allowedUnavailable(policy.maxUnavailable, started.length)) return null;
+  if (unready.length < maxReloading(snapshot)) return null;
   const names = firstNames(unready.map(({ name }) => name));
-  return { reason: 'PodsNotReady', limit: String(policy.maxUnavailable), names };
+  return { reason: 'PodsNotReady', limit: String(snapshot.policy.maxUnavailable), names };
 }
 
 /**
@@ -130,32 +128,16 @@ export function settleDeadlines(snapshot: Snapshot): readonly Millis[] {
  */
 function podsUnreadySinceStart({ pods, rollout, candidate }: Snapshot): readonly TargetPod[] {
   const { startedAt } = rollout;
-  const unready = pods.filter(
-    (pod) => pod.managed && startedAt !== null && becameUnreadySince(pod, startedAt),
-  );
+  if (startedAt === null) return [];
+  const unready = pods
+    .filter((pod) => pod.managed && !pod.ready && wasOnceReady(pod))
+    .filter(({ unreadySince }) => isSince(unreadySince ?? 0, startedAt));
   // Lost pods use no budget, except for lost canaries after the first. One canary may lose its node
   // by chance. If more do, the edit may be the cause.
   const lostCanaries = unready.filter(
     (pod) => pod.isLost && runsOrIsAskedFor(pod, candidate ?? ''),
   );
   return [...unready.filter(({ isLost }) => !isLost), ...lostCanaries.slice(1)];
-}
-
-/**
- * The pod was Ready at or after `since`, and is not Ready now. A pod that was never Ready has an
- * `unreadySince` before the first start of its app.
- */
-function becameUnreadySince(
-  { ready, unreadySince, startedAt: [firstStart] }: TargetPod,
-  since: Millis,
-): boolean {
-  return (
-    !ready &&
-    unreadySince !== null &&
-    firstStart !== undefined &&
-    unreadySince > firstStart &&
-    isSince(unreadySince, since)
-  );
 }
 
 /**
@@ -172,22 +154,18 @@ export function chooseReturning(
   sentBack: readonly TargetPod[],
 ): readonly TargetPod[] {
   if (sentBack.length === 0) return [];
-  const started = startedPods(snapshot.pods);
   const atOnce = sentBack.filter((pod) => returnsAtOnce(snapshot, pod));
   const unavailable = new Set([
     ...atOnce,
-    ...started.filter((pod) => isMidReload(snapshot, pod)),
+    ...findMidReload(snapshot),
     ...findSoonServing(snapshot),
     ...findBrokenByRollback(snapshot),
   ]);
-  const max = allowedUnavailable(snapshot.policy.maxUnavailable, started.length);
+  const max = maxReloading(snapshot);
   // A pod that counts as unavailable already goes first, because it needs no more budget.
   const serving = sentBack
     .filter((pod) => !returnsAtOnce(snapshot, pod))
-    .toSorted(
-      (a, b) =>
-        Number(unavailable.has(b)) - Number(unavailable.has(a)) || (a.name < b.name ? -1 : 1),
-    );
+    .toSorted((a, b) => Number(unavailable.has(b)) - Number(unavailable.has(a)) || byName(a, b));
   const returning = [...atOnce];
   for (const pod of serving) {
     if (unavailable.add(pod).size > max) break;
@@ -211,13 +189,10 @@ export function returnsAtOnce({ stable }: Snapshot, pod: TargetPod): boolean {
  * reload is over. Otherwise empty.
  */
 export function findRollbackBlockers(snapshot: Snapshot): readonly TargetPod[] {
-  const { policy, pods } = snapshot;
   const down = findBrokenByRollback(snapshot).filter(
     (pod) => !isMidReload(snapshot, pod) && reloadingUntil(snapshot, pod) === null,
   );
-  return down.length >= allowedUnavailable(policy.maxUnavailable, startedPods(pods).length)
-    ? down
-    : [];
+  return down.length >= maxReloading(snapshot) ? down : [];
 }
 
 /** Pods that served when the candidate was given up, were sent back, and do not serve now. */

@@ -31,7 +31,13 @@ export function assignToSidecars(
   view: View,
   assignments: readonly Assignment[],
 ): readonly Assignment[] {
-  return withoutRevoked(view, withoutReplaced(view, assignments));
+  const reloads = withoutReplaced(view, assignments);
+  if (view.revoked === undefined) return reloads;
+  // A new pod that gets no assignment starts on `<source>-stable`, which has no revoked value.
+  const running = new Map(view.situation.pods.map((pod) => [pod.uid, pod.running?.revision]));
+  return reloads.filter(
+    ({ uid, revision }) => !hasRevokedSecret(view, revision) || running.get(uid) === revision,
+  );
 }
 
 /**
@@ -48,38 +54,23 @@ function withoutReplaced(view: View, assignments: readonly Assignment[]): readon
   return [...reloads, ...assignFirstFiles(view)];
 }
 
-/** A new pod that gets no assignment starts on `<source>-stable`, which has no revoked value. */
-function withoutRevoked(view: View, assignments: readonly Assignment[]): readonly Assignment[] {
-  if (view.revoked === undefined) return assignments;
-  const running = new Map(view.situation.pods.map((pod) => [pod.uid, pod.running?.revision]));
-  return assignments.filter(
-    ({ uid, revision }) => !hasRevokedSecret(view, revision) || running.get(uid) === revision,
-  );
-}
-
 /** When a retry is due, a sidecar is cut off, a start or reload ends, or an answer is overdue. */
 export function sidecarTimes(
   view: View,
   assignments: readonly Assignment[],
 ): readonly (Millis | null)[] {
   const nextOf = (times: readonly (Millis | null)[]) => earliestAfter(view.now, times);
+  // A pod that refused a rollback, could not log in, or met an obstacle is asked after a pause.
+  const isAskedAgain = ({ refused }: TargetPod) =>
+    refused?.isLoginFailure || refused?.obstacle || refused?.revision === view.stable;
   return [
-    nextOf(retryTimes(view)),
+    nextOf(view.pods.filter(isAskedAgain).map((pod) => retryWaitsUntil(view, pod))),
     nextOf(view.pods.map((pod) => cutOffAt(view, pod))),
     nextOf(view.pods.map((pod) => reloadingUntil(view, pod))),
     nextOf(view.pods.map((pod) => startingUntil(view, pod))),
     nextOf(view.pods.map((pod) => comingUpUntil(view, pod))),
     nextOf(answerDeadlines(view, assignments)),
   ];
-}
-
-/** A pod that refused a rollback, could not log in, or met an obstacle is asked after a pause. */
-function retryTimes(view: View): readonly Millis[] {
-  const refusing = view.pods.filter(
-    ({ refused }) =>
-      refused?.isLoginFailure || refused?.obstacle || refused?.revision === view.stable,
-  );
-  return refusing.flatMap((pod) => retryWaitsUntil(view, pod) ?? []);
 }
 
 /** No event reports the silence of a sidecar, so each open assignment needs a timer. */

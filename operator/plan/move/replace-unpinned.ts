@@ -23,7 +23,6 @@ import {
   unpinnedSince,
 } from '../pods/index.ts';
 import {
-  type ActiveRollout,
   currentRestart,
   isActive,
   lastFailure,
@@ -64,7 +63,8 @@ export function findOnRefusedContent(snapshot: Snapshot): PodQueue | null {
   if (pods.length === 0) return null;
 
   // A pod on the refused content may be the last one that serves.
-  if (arePinnedPodsDown(snapshot)) return null;
+  const onStable = snapshot.pods.filter((pod) => isPinnedTo(pod, stable));
+  if (!onStable.some(isServing) && onStable.some((pod) => isFailing(pod, snapshot))) return null;
 
   const outageBeganAt = Math.min(failure.at, ...pods.map(({ bornAt }) => bornAt));
   // The webhook's outage is over, and so null, once a newer pod has got a pin.
@@ -77,12 +77,6 @@ export function findOnRefusedContent(snapshot: Snapshot): PodQueue | null {
   const canSurge = ({ owner }: TargetPod) =>
     owners.some(({ name, surge }) => name === owner && surge > 0);
   return { pods: pods.filter(canSurge), nextTestAt: outage.nextTestAt };
-}
-
-/** No pod that is pinned to stable serves, and one of them is failing. */
-function arePinnedPodsDown(snapshot: Snapshot): boolean {
-  const onStable = snapshot.pods.filter((pod) => isPinnedTo(pod, snapshot.stable));
-  return !onStable.some(isServing) && onStable.some((pod) => isFailing(pod, snapshot));
 }
 
 /** Whether a pod without a pin started while the sources had the content that then failed. */
@@ -120,16 +114,12 @@ export function podToTestWebhook(view: View): readonly TargetPod[] {
   if (!lacksBudget) return due;
   // A missing pod is about to test the webhook anyway. The caller's limits will drop `due`.
   if (countMissing(view) > 0) return due;
-  return replaceableFailingPods(view, rollout).slice(0, 1);
-}
-
-/** A failing canary is evidence. It stays until its failure is recorded or forgiven. */
-function replaceableFailingPods(view: View, rollout: ActiveRollout): readonly TargetPod[] {
-  const failing = view.order.filter((pod) => isFailing(pod, view));
-  // A restart keeps the content, so it has no canaries.
-  const isRestart = currentRestart(rollout) !== null;
+  // A failing canary is evidence. It stays until its failure is recorded or forgiven. A restart
+  // keeps the content, so it has no canaries.
   const isJudged = rollout.failed !== null || rollout.forgiven > 0;
-  return isRestart || isJudged ? failing : failing.filter((pod) => !runsCandidate(pod, view));
+  const keepsCanaries = !isJudged && currentRestart(rollout) === null;
+  const isEvidence = (pod: TargetPod) => keepsCanaries && runsCandidate(pod, view);
+  return view.order.filter((pod) => isFailing(pod, view) && !isEvidence(pod)).slice(0, 1);
 }
 
 /**

@@ -15,6 +15,7 @@ import type {
 import { currentHold, noRoomTimes } from '../holds/index.ts';
 import {
   bootsFromSidecar,
+  byName,
   countMissing,
   graceEndsAt,
   hasUnknownFiles,
@@ -57,20 +58,18 @@ const SLOTS_FOR_ALL = MAX_MISSING;
  * Plans the replacements that bring every pod to its assigned revision, and to its new template.
  */
 export function planRestarts(view: View, assignments: readonly Assignment[]): Restarts {
+  const { source, revoked } = view;
   const hasBegun = view.now >= replacementsBeginAt(view);
+  // Without the Secret no successor could start, so each pod stays.
+  const isSecretDeleted = revoked && source.kind === 'held' && source.reason === 'SourceMissing';
   // If pods reload their content, only a new template replaces them.
   const slots = hasBegun && view.replacesPods ? slotsLeft(view) : 0;
   return {
     slots: slotsToOffer(view, slots),
     startsOn: startsOnByTemplate(view),
-    replace: hasBegun && !isSecretDeleted(view) ? chooseReplacements(view, assignments, slots) : [],
+    replace: hasBegun && !isSecretDeleted ? chooseReplacements(view, assignments, slots) : [],
     ...endDetachedPods(view),
   };
-}
-
-/** No successor could start, so each pod stays. */
-function isSecretDeleted({ source, revoked }: View): boolean {
-  return revoked !== undefined && source.kind === 'held' && source.reason === 'SourceMissing';
 }
 
 /** The slots that the webhook may hand out. A new pod that gets none starts on stable. */
@@ -116,9 +115,12 @@ function podsToReplace(
     (pod) =>
       assigned.get(pod.uid) === candidate && !runsCandidate(pod, view) && !justMissedCandidate(pod),
   );
+  // A pod without a pin is observed as running stable. If this plan has changed stable from r1 to
+  // r2, the pod still shows r1. The next reconcile shows r2, so the pod must not be replaced.
+  const isStableNew = stable !== view.situation.progress?.stable;
   const toStable = pods
     .filter(({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable)
-    .filter((pod) => !needsNewObservation(view, pod));
+    .filter(({ pin }) => !(isStableNew && pin?.isPinned === false));
   const due = new Set([
     // A pod that missed its pin, and is down or has read a refused edit.
     ...harmedUnpinnedPod(view),
@@ -127,18 +129,10 @@ function podsToReplace(
     ...pods.filter((pod) => pod.pin?.isLeftover === true && isFailing(pod, view)),
     // A pod whose successor shows whether the webhook is back.
     ...podToTestWebhook(view),
-    ...toStable.toSorted(highestOrdinalFirst),
+    ...toStable.toSorted((a, b) => (b.ordinal ?? 0) - (a.ordinal ?? 0) || byName(a, b)),
     ...toCandidate.slice(0, freeSlots),
   ]);
   return [...due].filter((pod) => !isReplacedInVain(view, pod, assigned.get(pod.uid)));
-}
-
-/**
- * A pod without a pin is observed as running stable. If this plan has changed stable from r1 to r2,
- * the pod still shows r1. The next reconcile shows r2, so the pod must not be replaced for that.
- */
-function needsNewObservation({ stable, situation }: View, { pin }: TargetPod): boolean {
-  return pin?.isPinned === false && stable !== situation.progress?.stable;
 }
 
 /**
@@ -172,8 +166,4 @@ export function replacementTimes(snapshot: Snapshot): readonly (Millis | null)[]
     ...noRoomTimes(snapshot),
     ...withUnaffectedPods(snapshot).flatMap(timesOf),
   ];
-}
-
-function highestOrdinalFirst(a: TargetPod, b: TargetPod): number {
-  return (b.ordinal ?? 0) - (a.ordinal ?? 0) || (a.name < b.name ? -1 : 1);
 }

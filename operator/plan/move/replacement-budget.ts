@@ -25,14 +25,14 @@ import { allowedInRelease } from '../waves/index.ts';
 import { countTolerated } from './broken-pods.ts';
 import { countReadyBeyondSets, countSurplus } from './surplus.ts';
 
-/** `due` lists the serving pods that are waiting to be replaced. */
+/** `snapshot` has only the pods and the release of `owner`. `due` are serving pods that wait. */
 export function replacementBudget(
   snapshot: Snapshot,
   owner: Owner,
   due: readonly TargetPod[],
 ): number {
   const { policy, pods } = snapshot;
-  const { name, wanted, missing, stranded = 0, surge } = owner;
+  const { wanted, missing, stranded = 0, surge } = owner;
   const hasSurge = surge > 0;
   // A ReplicaSet with too many pods has already chosen one to delete. Detaching does not stop that.
   if (hasSurge && countReadyBeyondSets(owner, pods) > 0) return 0;
@@ -42,13 +42,11 @@ export function replacementBudget(
   // if old pods are not piling up.
   const undeleted = countUndeleted(snapshot, owner);
   const usesSurge = undeleted > 0 || (snapshot.candidate !== null && owner.detachedReady > 0);
-  const unready = pods
-    .filter((pod) => pod.owner === name && !pod.ready)
-    .filter((pod) => usesSurge || !due.includes(pod));
+  const unready = pods.filter((pod) => !pod.ready && (usesSurge || !due.includes(pod)));
   // With a surge, the replaced pod keeps serving. So most pods that are down on stable are
   // "tolerated": they do not block the rollout. Pods that are about to go do not block it either.
   const tolerated = hasSurge ? countTolerated(snapshot, owner, unready) : 0;
-  const aboutToGo = hasSurge ? 0 : countAboutToGo(snapshot, owner);
+  const aboutToGo = hasSurge ? 0 : countAboutToGo(snapshot);
   // `stranded` counts the pods of a DaemonSet on lost nodes.
   const downCount = missing + stranded + unready.length + aboutToGo - tolerated;
 
@@ -56,7 +54,12 @@ export function replacementBudget(
   // would delay the higher ones.
   if (owner.isOrdered && downCount > 0) return 0;
   const allowedSurge = Math.min(surge, allowedUnavailable(policy.maxUnavailable, wanted));
-  const used = downCount + undeleted - countAwaitingTemplate(snapshot, owner, unready);
+  // Some pods that are down can get the new template only after the higher ordinals. The controller
+  // of a Parallel StatefulSet does not wait for them either.
+  const isParallelRelease = !owner.isOrdered && openReleases(snapshot).length > 0;
+  const awaitsTemplate = (pod: TargetPod) =>
+    isParallelRelease && returnsOnOldTemplate(pod, owner) && isDown(pod, snapshot);
+  const used = downCount + undeleted - unready.filter(awaitsTemplate).length;
   return Math.max(0, allowedSurge + maxUnavailablePods(snapshot, owner) - used);
 }
 
@@ -66,37 +69,20 @@ export function replacementBudget(
  */
 function countUndeleted(snapshot: Snapshot, owner: Owner): number {
   if (owner.detached.length === 0 || findSpare(snapshot, owner) !== undefined) return 0;
-  const pods = snapshot.pods.filter((pod) => pod.owner === owner.name);
-  return Math.max(0, Math.min(owner.detached.length, countSurplus(snapshot, owner, pods)));
-}
-
-/**
- * Counts the pods that are down, and can get the new template only after the higher ordinals. The
- * controller of a Parallel StatefulSet does not wait for them either.
- */
-function countAwaitingTemplate(
-  snapshot: Snapshot,
-  owner: Owner,
-  unready: readonly TargetPod[],
-): number {
-  const isReleasing = openReleases(snapshot).some((it) => it.owner.name === owner.name);
-  if (owner.isOrdered || !isReleasing) return 0;
-  return unready.filter((pod) => returnsOnOldTemplate(pod, owner) && isDown(pod, snapshot)).length;
+  return Math.max(0, Math.min(owner.detached.length, countSurplus(snapshot, owner, snapshot.pods)));
 }
 
 /**
  * Counts the Ready pods of ReplicaSets that a release is scaling down. They go as soon as
  * `maxUnavailable` allows it, so a replacement cannot rely on them.
  */
-function countAboutToGo(snapshot: Snapshot, { name }: Owner): number {
+function countAboutToGo(snapshot: Snapshot): number {
   const { releases, rollout, pods } = snapshot;
-  const release = releases.find(({ owner }) => owner.name === name);
+  const [release] = releases;
   // Only a Deployment has ReplicaSets, and we size them only in a bounded release.
   if (!release?.keepsOldTemplate || isUnbounded(release, rollout)) return 0;
   const { from, template, stage } = release;
-  const offStableTemplate = pods.filter(
-    (pod) => pod.owner === name && pod.ready && pod.template !== from.name,
-  );
+  const offStableTemplate = pods.filter((pod) => pod.ready && pod.template !== from.name);
   // Of these pods, only the canaries that the release allows will stay.
   const canaries = offStableTemplate.filter((pod) => pod.template === template.name);
   const allowedCanaries = stage === 'open' ? allowedInRelease(snapshot, release) : 0;

@@ -23,29 +23,17 @@ export function podsThatSkipStable(view: View): readonly TargetPod[] {
     (pod) => pod.ready && (isOnSuperseded(pod, view) || isOldCanaryWithoutWaves(pod, view)),
   );
   if (serving.length === 0) return [];
-  return seemsStableBroken(view)
-    ? keepOffBrokenStable(view, serving)
-    : keepNewerSpecsOffStable(view, serving);
-}
-
-/**
- * All pods stay where they are, except those that are sent back, for example because
- * their revision has failed.
- */
-function keepOffBrokenStable(view: View, serving: readonly TargetPod[]): readonly TargetPod[] {
-  // While a fix is rolling out, even a failed revision is better than a crash. So a pod waits for
-  // the fix, unless its sidecar already has an assignment to answer.
+  // A pod that is sent back, for example because its revision has failed, usually goes. But while a
+  // fix is rolling out, even a failed revision is better than a crash. So a pod waits for the fix,
+  // unless its sidecar already has an assignment to answer.
   const awaitsFix = (pod: TargetPod) => hasCandidate(view) && pod.asked === null;
-  return serving.filter((pod) => awaitsFix(pod) || !isSentBack(pod, view));
-}
+  if (seemsStableBroken(view))
+    return serving.filter((pod) => awaitsFix(pod) || !isSentBack(pod, view));
 
-/** A newer pod spec may not work with stable's content, so such a pod waits for the candidate. */
-function keepNewerSpecsOffStable(view: View, serving: readonly TargetPod[]): readonly TargetPod[] {
+  // A newer pod spec may not work with stable's content, so such a pod waits for the candidate.
   if (view.candidate === null) return [];
   const newerTemplates = new Set(view.releases.flatMap(findNewerTemplates));
-  return serving
-    .filter(({ template = '' }) => newerTemplates.has(template))
-    .filter((pod) => !isSentBack(pod, view));
+  return serving.filter((pod) => newerTemplates.has(pod.template ?? '') && !isSentBack(pod, view));
 }
 
 /**

@@ -16,8 +16,18 @@ type Waiting = {
   readonly next?: readonly TargetPod[];
 };
 
+/** PodDisruptionBudgets count if they block all `next` pods, and no pod is missing or unready. */
 export function whyReplacementsWait(snapshot: Snapshot, waiting: Waiting): Reason | null {
-  return findObstacles(snapshot, waiting) ?? sayExhaustedBudgets(snapshot, waiting);
+  const { budgets, owners, pods } = snapshot;
+  const { next = [] } = waiting;
+  const obstacles = findObstacles(snapshot, waiting);
+  if (obstacles !== null || budgets.length === 0) return obstacles;
+  // A pod of a workload with a surge is detached, and no budget blocks that.
+  const names = podsToEvict(snapshot, next).flatMap((it) => exhaustedBudgetName(it, budgets) ?? []);
+  const areAllBlocked = names.length > 0 && names.length === next.length;
+  const mayBeFreedSoon = owners.some((it) => it.missing > 0) || pods.some((pod) => !pod.ready);
+  if (!areAllBlocked || mayBeFreedSoon) return null;
+  return { reason: 'BudgetExhausted', names: firstNames([...new Set(names)]) };
 }
 
 /** All causes except PodDisruptionBudgets, which a release ignores. */
@@ -95,22 +105,4 @@ function sayLostNodes(snapshot: Snapshot, toEvict: readonly TargetPod[]): readon
       ({ name }) =>
         `lost nodes use up the maxUnavailable of ${name}: bring them back, or delete them`,
     );
-}
-
-/** Null unless PodDisruptionBudgets block all `next` pods, and no pod is missing or unready. */
-function sayExhaustedBudgets(snapshot: Snapshot, { next = [] }: Waiting): Reason | null {
-  const { budgets, owners, pods } = snapshot;
-  if (budgets.length === 0) return null;
-  const toEvict = podsToEvict(snapshot, next);
-  // A pod of a workload with a surge is detached, and no budget blocks that.
-  const canDetachSome = toEvict.length < next.length;
-  if (canDetachSome) return null;
-  const names = toEvict.flatMap((pod) => exhaustedBudgetName(pod, budgets) ?? []);
-  const areAllBlocked = names.length > 0 && names.length === toEvict.length;
-  if (!areAllBlocked) return null;
-  const mayBeFreedSoon =
-    owners.some(({ missing }) => missing > 0) || pods.some(({ ready }) => !ready);
-  return mayBeFreedSoon
-    ? null
-    : { reason: 'BudgetExhausted', names: firstNames([...new Set(names)]) };
 }

@@ -13,7 +13,7 @@ import { countTolerated } from './broken-pods.ts';
 export function countSurplus(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
   const ready = pods.filter((pod) => pod.ready).length - countReadyBeyondSets(owner, pods);
   // A rollback must not wait for pods that are down on stable anyway, so they count as serving.
-  const excused = isRollingBack(snapshot, owner) ? countExcused(snapshot, owner, pods) : 0;
+  const excused = snapshot.candidate === null ? countExcused(snapshot, owner, pods) : 0;
   // Detached pods count whether they are Ready or not, so that one goes for each Ready successor.
   return ready + excused + owner.detached.length - owner.wanted;
 }
@@ -25,16 +25,11 @@ export function countReadyBeyondSets({ templates }: Owner, pods: readonly Target
     .reduce((sum, beyond) => sum + Math.max(0, beyond), 0);
 }
 
-/** There is no candidate, and the oldest detached pod serves a revision that is not stable. */
-function isRollingBack(snapshot: Snapshot, owner: Owner): boolean {
-  const { candidate, stable } = snapshot;
-  if (candidate !== null) return false;
-  const oldest = servingDetached(snapshot, owner).find(({ uid }) => uid === owner.detached[0]);
-  return oldest !== undefined && !oldest.on.includes(stable ?? '');
-}
-
 /** The unready pods that a rollback does not wait for. broken-pods.ts says which ones qualify. */
 function countExcused(snapshot: Snapshot, owner: Owner, pods: readonly TargetPod[]): number {
+  // It is a rollback if the oldest detached pod serves a revision that is not stable.
+  const oldest = servingDetached(snapshot, owner).find(({ uid }) => uid === owner.detached[0]);
+  if (oldest === undefined || oldest.on.includes(snapshot.stable ?? '')) return 0;
   // A pod that missed its pin fails on the live objects, and its successor may well serve. So the
   // rollback does wait for such a pod, even until the webhook is back.
   const unready = pods.filter((pod) => !pod.ready && !missedItsPin(pod));

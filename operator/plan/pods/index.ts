@@ -28,6 +28,7 @@ export {
   podsHealthyBefore,
   UNREADY_MS,
   wasEverReady,
+  wasOnceReady,
   wasUnhealthyBefore,
 } from './pod-health.ts';
 export {
@@ -75,6 +76,7 @@ export {
 export {
   ACK_GRACE_MS,
   areAllPodsDown,
+  byName,
   byOwner,
   countReady,
   isInWaves,

@@ -59,6 +59,14 @@ export function hasLostReadiness(pod: TargetPod): boolean {
   return wasSeenReady || becameUnreadyAfterStart;
 }
 
+/**
+ * Whether an unready pod that reloads has been Ready before. A pod that was never Ready has an
+ * `unreadySince` before the first start of its app.
+ */
+export function wasOnceReady({ unreadySince, startedAt }: TargetPod): boolean {
+  return (unreadySince ?? -Infinity) > (startedAt[0] ?? Infinity);
+}
+
 /** The pod does not serve, and is not known to have served before. */
 export function isYetToServe(pod: TargetPod): boolean {
   return !isServing(pod) && !hasLostReadiness(pod);

@@ -10,6 +10,7 @@
 
 import type { Millis, Policy, Running, TargetPod } from '../../../lib/model/situation.ts';
 import { isActive, type Snapshot, wasGivenUp } from '../state/index.ts';
+import { wasOnceReady } from './pod-health.ts';
 import { isUnreported, reportsDeadline } from './sidecar-reports.ts';
 import { countRepeats } from './starting.ts';
 import { reloadsInPlace, timeoutMs } from './state.ts';
@@ -103,9 +104,7 @@ function mayTurnUnreadyUntil(pod: TargetPod): Millis | null {
 
 /** A pod that was never Ready, such as a standby, is not expected to recover. */
 function mayRecoverUntil(pod: TargetPod, policy: Policy): Millis | null {
-  const { unreadySince, startedAt } = pod;
-  const wasOnceReady = (unreadySince ?? 0) > (startedAt[0] ?? Infinity);
-  if (!wasOnceReady || !reloadsInPlace(pod) || !hasReloaded(pod)) return null;
+  if (!wasOnceReady(pod) || !reloadsInPlace(pod) || !hasReloaded(pod)) return null;
   // A readiness gate or a proxy does not tell when it will recover.
   if (pod.unreadyPart !== undefined) return readyDeadline(pod, policy);
   if (probeFailsBy(pod) === null) return null;

@@ -114,6 +114,11 @@ export function withUnaffectedPods(snapshot: Snapshot): readonly TargetPod[] {
   return [...pods, ...situation.pods.filter(({ uid }) => !takingPart.has(uid))];
 }
 
+/** Sorts pods by name, so that a result does not depend on the order of a list. */
+export function byName(a: { readonly name: string }, b: { readonly name: string }): number {
+  return a.name < b.name ? -1 : 1;
+}
+
 /** The workload's detached pods that are still Ready. */
 export function servingDetached({ removed }: Facts, { detached }: Owner): readonly RemovedPod[] {
   if (detached.length === 0) return [];

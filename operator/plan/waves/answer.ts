@@ -8,16 +8,18 @@ import { isHealthFailure } from '../../../lib/model/reasons.ts';
 import type { Millis, Pin, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { appendToMessage } from '../../../lib/model/words.ts';
 import {
+  allowedFailures,
   hasLostReadiness,
   isSince,
   isYetToServe,
   mayAwaitPerson,
   reloadsInPlace,
+  startedPods,
   timeoutMs,
   UNREADY_MS,
 } from '../pods/index.ts';
 import { canRestoreStable } from '../releases/index.ts';
-import type { PodAnswer, Snapshot } from '../state/index.ts';
+import type { ActiveView, PodAnswer, Snapshot } from '../state/index.ts';
 import { excuseByDependencies } from './dependencies.ts';
 import { mayRefuseEarly } from './early-refusal.ts';
 import { failedAnswer, readSidecarAnswer } from './reload-answer.ts';
@@ -49,6 +51,13 @@ export function createAnswerReader(snapshot: Snapshot, revision: Revision) {
   const canGoBack = canRestoreStable(snapshot);
   return (pod: TargetPod): PodAnswer =>
     judgePod(snapshot, canGoBack ? pod : forgetOldRestarts(snapshot, pod), revision);
+}
+
+/** `rollout.forgiven` counts the failures that a person has accepted by a promotion. */
+export function exceedsMaxFailures({ policy, pods, rollout, answers }: ActiveView): boolean {
+  const failures =
+    answers.filter(({ answer }) => answer.kind === 'failed').length - rollout.forgiven;
+  return failures > 0 && failures > allowedFailures(policy.maxFailures, startedPods(pods).length);
 }
 
 function judgePod(snapshot: Snapshot, pod: TargetPod, revision: Revision): PodAnswer {

@@ -1,6 +1,6 @@
 /** Which pods belong to the open wave, and how have they answered? */
 
-export { readAnswer } from './answer.ts';
+export { exceedsMaxFailures, readAnswer } from './answer.ts';
 export { findExitOnStable, mayAwaitNeighbour } from './early-refusal.ts';
 export { allowedInRelease, countOldCanaries, countUnreleased, releasedPods } from './reach.ts';
 export { freshPods, hasSlot, pickNext } from './reached-pods.ts';

@@ -24,6 +24,7 @@ import {
   reloadingUntil,
   retryWaitsUntil,
   timeoutMs,
+  wasOnceReady,
   wasUnhealthyBefore,
 } from '../pods/index.ts';
 import { isActive, type PodAnswer, type Snapshot } from '../state/index.ts';
@@ -87,8 +88,7 @@ function wasPartUnreadyBefore({ rollout, quarantined, policy }: Snapshot, pod: T
   const startedAt = rollout.startedAt ?? 0;
   if (pod.unreadyPart === undefined || !wasUnhealthyBefore(pod, startedAt)) return false;
   const unreadySince = pod.unreadySince ?? 0;
-  const wasOnceReady = unreadySince > (pod.startedAt[0] ?? Infinity);
-  if (!wasOnceReady) return true;
+  if (!wasOnceReady(pod)) return true;
   const hasEditFailed = quarantined.some(({ at }) => isSince(at, unreadySince));
   // This rollout may have superseded an edit whose pod still had time to recover.
   const recoveryMs = timeoutMs(policy) + (pod.probes?.readiness?.recoveryMs ?? 0);
