@@ -28,15 +28,18 @@ if (major < OLDEST_NODE.major || (major === OLDEST_NODE.major && minor < OLDEST_
   process.exit(USAGE_EXIT_CODE);
 }
 
-try {
+async function run(): Promise<void> {
   // The program is loaded after the version check. On an older Node, its imports fail with a stack
   // trace.
   const { completeForKubectl, createProgram } = await import('./program.ts');
   if (command === '__complete') process.stdout.write(await completeForKubectl(args));
   else await createProgram().parseAsync();
-} catch (error) {
+}
+
+// No top-level `await`, because launcher.ts runs this file as CommonJS.
+run().catch((error: unknown) => {
   if (!(error instanceof CommanderError))
     console.error(error instanceof Error ? error.message : error);
   // Commander also throws for --help, with exit code 0.
   process.exitCode = error instanceof CommanderError && error.exitCode === 0 ? 0 : USAGE_EXIT_CODE;
-}
+});

@@ -9,6 +9,7 @@ import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { findFleetRule } from '../../lib/model/reasons.ts';
 import { sayStart } from '../../lib/model/words.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { compareNaturally } from '../../lib/text/natural-order.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { findWaveToApprove } from '../actions/request.ts';
@@ -187,11 +188,10 @@ function findFleetState(reasons: NonNullable<ReloadPolicyStatus['reasons']>) {
 export function byUrgency(a: PolicyView, b: PolicyView): number {
   return (
     STATES.indexOf(a.state) - STATES.indexOf(b.state) ||
-    byName.compare(a.namespace, b.namespace) ||
-    byName.compare(a.name, b.name)
+    compareNaturally(a.namespace, b.namespace) ||
+    compareNaturally(a.name, b.name)
   );
 }
-const byName = new Intl.Collator('en', { numeric: true });
 
 function findPendingRevision(status: ReloadPolicyStatus): string | null {
   const { sourceRevision, stableRevision, candidateRevision, quarantined = [] } = status;

@@ -3,13 +3,14 @@
  * release. When run as a program, it writes the plugin and its completion script into dist/.
  */
 
+import { hash } from 'node:crypto';
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { parseDocument, stringify } from 'yaml';
 import { readPage } from '../../cli/dashboard/server.ts';
 import { type Entry, tar } from '../images/archive.ts';
-import { type Bundle, buildBundle } from '../images/programs.ts';
+import { type Bundle, buildBundle, bundle } from '../images/programs.ts';
 
 type Archive = { readonly platform: string; readonly archive: string; readonly sha256: string };
 
@@ -47,9 +48,20 @@ export const COMPLETE = {
   text: '#!/bin/sh\nexec kubectl-reload __complete "$@"\n',
 } as const;
 
-export function bundlePlugin(): Promise<Bundle> {
-  return buildBundle(join(import.meta.dirname, '../../cli/main.ts'), 'esm', {
+const CLI = join(import.meta.dirname, '../../cli');
+
+export function bundlePlugin(format: 'cjs' | 'esm' = 'esm'): Promise<Bundle> {
+  return buildBundle(join(CLI, 'main.ts'), format, {
     FLEETRELOAD_PAGE: JSON.stringify(readPage()),
+  });
+}
+
+/** The plugin as one file for Node.js, which caches its compiled code: see cli/launcher.ts. */
+export async function bundleLauncher(): Promise<Buffer> {
+  const code = (await bundlePlugin('cjs')).bytes.toString().replace(/^#!.*/, '');
+  return await bundle(join(CLI, 'launcher.ts'), 'esm', {
+    FLEETRELOAD_PLUGIN: `(function (require, __filename) {'use strict';${code}\n})`,
+    FLEETRELOAD_PLUGIN_DIGEST: hash('sha256', code),
   });
 }
 
@@ -121,7 +133,7 @@ export function plainManifests(
 
 if (import.meta.main) {
   mkdirSync(DIST, { recursive: true });
-  writeFileSync(join(DIST, 'kubectl-reload'), (await bundlePlugin()).bytes, { mode: 0o755 });
+  writeFileSync(join(DIST, 'kubectl-reload'), await bundleLauncher(), { mode: 0o755 });
   writeFileSync(join(DIST, COMPLETE.path), COMPLETE.text, { mode: 0o755 });
   console.log(
     `${join(DIST, 'kubectl-reload')}: put it on the PATH, and \`kubectl reload\` is there`,

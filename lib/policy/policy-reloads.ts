@@ -11,6 +11,7 @@ import { revisionName } from '../sources/content.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 import { keyOfSource } from '../sources/source-cache.ts';
 import { pickFields } from '../text/json.ts';
+import { compareNaturally } from '../text/natural-order.ts';
 import { CACHED_METADATA } from './read-policy.ts';
 
 /**
@@ -68,9 +69,8 @@ export function reloadsOf(
 export function byAge({ metadata: a }: Reload, { metadata: b }: Reload): number {
   const [createdA, createdB] = [a.creationTimestamp ?? '', b.creationTimestamp ?? ''];
   if (createdA !== createdB) return createdA < createdB ? -1 : 1;
-  return byNumber.compare(a.name, b.name);
+  return compareNaturally(a.name, b.name);
 }
-const byNumber = new Intl.Collator('en', { numeric: true });
 
 function numberIn(name: string, policy: string): number | null {
   const rest = name.slice(policy.length);

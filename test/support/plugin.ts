@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { bundle } from '../../hack/images/programs.ts';
+import { bundleLauncher } from '../../hack/release/packages.ts';
 import { HANG_MS } from './until.ts';
 import { withoutProgress } from './walkthrough.ts';
 
@@ -31,7 +31,7 @@ let bundled: Promise<string> | undefined;
  * The plugin as one file, as users have it: it starts in a third of the time that its modules take.
  */
 export function program(): Promise<string> {
-  bundled ??= bundle('cli/main.ts', 'esm').then((text) => {
+  bundled ??= bundleLauncher().then((text) => {
     const folder = mkdtempSync(join(tmpdir(), 'kubectl-reload-'));
     process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
     const file = join(folder, 'kubectl-reload.mjs');
