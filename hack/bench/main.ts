@@ -3,18 +3,18 @@
  *
  *     node hack/bench/main.ts [plan] [errors] [sidecar] [fleet] [writes] [scale] [tenants] [link]
  *       [dashboard] [rollout] [start] [releases] [upgrade] [failover] [webhook] [external] [shared]
- *       [peers]
+ *       [peers] [plugin]
  *
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' NAMESPACES=500 (`scale`; 0
- * skips that part), LINK_SIZES=10000 BASELINE=folder (`link`), SHARED_SIZES='1 100' (`shared`),
- * POLICIES=100 EDITS=10 (`tenants`), FLEET_STAGES='25 175' FLEET_LIMIT=25 FLEET_BAKE=8 (`fleet`,
- * which starts its control planes from KUBE_BIN), and NODE_FLAGS='--max-semi-space-size=2' for the
- * operator. `writes`, `scale`, `tenants`, `link` and `dashboard` need their own control plane.
- * `rollout`, `start`, `releases`, `upgrade`, `failover`, `webhook`, `external`, `shared` and
- * `peers` need a whole cluster. hack/suites/bench.sh starts both. The exit code is 1 if a benchmark
- * throws, or a count exceeds its promised limit. Times never change the exit code.
- * dist/bench/measurements.md has the last result of each benchmark, as the table of
- * docs/operations/limits.md.
+ * skips that part), LINK_SIZES=10000 (`link`), BASELINE=folder (`link`, `plugin`), SHARED_SIZES='1
+ * 100' (`shared`), POLICIES=100 EDITS=10 (`tenants`), FLEET_STAGES='25 175' FLEET_LIMIT=25
+ * FLEET_BAKE=8 (`fleet`, which starts its control planes from KUBE_BIN), and
+ * NODE_FLAGS='--max-semi-space-size=2' for the operator. `writes`, `scale`, `tenants`, `link`,
+ * `dashboard` and `plugin` need their own control plane. `rollout`, `start`, `releases`, `upgrade`,
+ * `failover`, `webhook`, `external`, `shared` and `peers` need a whole cluster.
+ * hack/suites/bench.sh starts both. The exit code is 1 if a benchmark throws, or a count exceeds
+ * its promised limit. Times never change the exit code. dist/bench/measurements.md has the last
+ * result of each benchmark, as the table of docs/operations/limits.md.
  */
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -29,6 +29,7 @@ import { fleetBench } from './fleet.ts';
 import { linkBench } from './link.ts';
 import { peersBench } from './peers.ts';
 import { planBench } from './plan.ts';
+import { pluginBench } from './plugin.ts';
 import { podBench } from './pod.ts';
 import { releasesBench } from './releases.ts';
 import { rolloutBench } from './rollout.ts';
@@ -53,6 +54,7 @@ const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   tenants: () => runOnCluster(tenantsBench),
   link: linkBench,
   dashboard: dashboardBench,
+  plugin: () => runOnCluster(pluginBench),
   rollout: () => runOnCluster(rolloutBench),
   start: () => runOnCluster(startBench),
   releases: releasesBench,

@@ -1,7 +1,7 @@
 #!/bin/bash
 ## Measure the figures of docs/operations/limits.md (ONLY=plan)
 # bench.sh: measures the figures of docs/operations/limits.md. ONLY="plan link" picks benchmarks. KEEP=1 keeps the last cluster.
-# With BASELINE=folder, `link` also measures the operator of that checkout.
+# With BASELINE=folder, `link` and `plugin` also measure that checkout.
 # The table is left in dist/bench/measurements.md. `peers` needs Go, to build Stakater Reloader.
 . "$(dirname "$0")/../make/lib.sh"
 
@@ -11,7 +11,7 @@ picked() {
   for name; do [[ " ${ONLY:-$name} " != *" $name "* ]] || printf '%s ' "$name"; done
 }
 read -ra in_process <<<"$(picked plan errors sidecar fleet)"
-read -ra on_control_plane <<<"$(picked link writes scale tenants dashboard)"
+read -ra on_control_plane <<<"$(picked link writes scale tenants dashboard plugin)"
 read -ra on_cluster <<<"$(picked rollout start releases upgrade failover webhook external shared peers)"
 for name in ${ONLY:-}; do
   [[ " ${in_process[*]} ${on_control_plane[*]} ${on_cluster[*]} " != *" $name "* ]] || continue
