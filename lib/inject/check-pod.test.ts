@@ -17,7 +17,6 @@ for (const [what, spec, fault] of [
   ['a name of 64 characters', { volumes: [{ name: 'v'.repeat(64) }] }, /at most 63/],
   ['a container without a name', { containers: [{}] }, /no name/],
   ['a mount without a path', mounting({ name: 'v' }), /no path/],
-  ['a subPath that Linux refuses', mounting({ ...MOUNT, subPath: 'a'.repeat(4097) }), /4096/],
   ['a text in place of its volumes', { volumes: 'v' }, /not a list/],
   ['null in place of a mount', mounting(null), /not a list/],
   ['a number in place of items', { volumes: [{ name: 'v', secret: { items: 1 } }] }, /not a list/],

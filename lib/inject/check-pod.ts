@@ -11,8 +11,6 @@ import { allContainers, type PodManifest, type Volume } from '../kube/pod-spec.t
 
 /** The name of a volume or a container is a DNS label. */
 const MAX_LABEL_LENGTH = 63;
-/** Linux has no longer paths. */
-const MAX_PATH_LENGTH = 4096;
 
 /** Returns the first fault, or null. It quotes nothing, because the names can have any length. */
 export function findPodFault(pod: PodManifest): string | null {
@@ -28,11 +26,10 @@ export function findPodFault(pod: PodManifest): string | null {
   const containerNames = all.map(({ name }) => name);
   const mounts = all.flatMap(({ volumeMounts = [] }) => volumeMounts);
   const names = [...volumeNames, ...containerNames, ...mounts.map(({ name }) => name)];
-  if (!names.every((it) => isText(it, MAX_LABEL_LENGTH)))
+  if (!names.every((it) => typeof it === 'string' && it.length <= MAX_LABEL_LENGTH))
     return `a container, volume or mount has no name of at most ${MAX_LABEL_LENGTH} characters`;
   const paths = mounts.flatMap(({ mountPath, subPath = '' }) => [mountPath, subPath]);
-  if (!paths.every((it) => isText(it, MAX_PATH_LENGTH)))
-    return `a mount has no path of at most ${MAX_PATH_LENGTH} characters`;
+  if (!paths.every((it) => typeof it === 'string')) return 'a mount has no path';
 
   if (hasRepeats(volumeNames)) return 'two volumes have the same name';
   if (hasRepeats(containerNames)) return 'two containers have the same name';
@@ -52,10 +49,6 @@ function hasListsOfObjects({ configMap, secret, projected }: Volume): boolean {
 /** An absent list counts as an empty one. */
 function isListOfObjects(list: unknown = []): boolean {
   return Array.isArray(list) && list.every((it) => typeof it === 'object' && it !== null);
-}
-
-function isText(value: unknown, maxLength: number): boolean {
-  return typeof value === 'string' && value.length <= maxLength;
 }
 
 function hasRepeats(texts: readonly string[]): boolean {

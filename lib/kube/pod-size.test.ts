@@ -21,6 +21,16 @@ test('a pod that is too large says why it is unprotected', () => {
   assert.equal(stripPod({ metadata, spec: LARGE }).unpinnable, TOO_LARGE_MESSAGE);
 });
 
+for (const field of ['mountPath', 'subPath'])
+  test(`a pod with a ${field} of over 4,096 characters says why it is unprotected`, () => {
+    const strip = (length: number) => {
+      const volumeMounts = [{ name: 'conf', mountPath: '/a', [field]: 'a'.repeat(length) }];
+      return stripPod({ metadata, spec: { containers: [{ name: 'app', volumeMounts }] } });
+    };
+    assert.equal(strip(4096).unpinnable, undefined);
+    assert.match(strip(4097).unpinnable ?? '', /mount path of over 4096 characters/);
+  });
+
 test('a pod that outgrew the limit keeps its pin, its sidecar and its copies', () => {
   const sidecar = {
     name: 'fleet-reload',

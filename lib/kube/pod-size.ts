@@ -1,5 +1,5 @@
 /**
- * The one size limit for the spec of a pod or a pod template. A larger spec is not analysed, and
+ * The size limits for the spec of a pod or a pod template. A larger spec is not analysed, and
  * its pods are reported as unprotected. See
  * docs/design/decisions/0031-tenants-have-general-limits.md.
  */
@@ -11,7 +11,10 @@ import { type Container, isLiveVolume, type PodSpec } from './pod-spec.ts';
 /** The most fields and list items, at all depths together. A variable from a ConfigMap has six. */
 export const MAX_SPEC_VALUES = 10_000;
 
-export const TOO_LARGE_MESSAGE = `the pod's spec has more than ${MAX_SPEC_VALUES} fields and list items: shorten its longest lists, for example with envFrom`;
+/** Injection copies a mount's paths several times. */
+const MAX_PATH_LENGTH = 4096;
+
+export const TOO_LARGE_MESSAGE = `the pod's spec has more than ${MAX_SPEC_VALUES} fields and list items, or a mount path of over ${MAX_PATH_LENGTH} characters: shorten that path, or the longest lists, for example with envFrom`;
 
 /** The count stops at the limit. */
 export function isSpecTooLarge(spec: unknown, limit = MAX_SPEC_VALUES): boolean {
@@ -22,10 +25,15 @@ export function isSpecTooLarge(spec: unknown, limit = MAX_SPEC_VALUES): boolean 
     if (!isObject(value)) continue;
     const children: readonly unknown[] = Array.isArray(value) ? value : Object.values(value);
     count += children.length;
-    if (count > limit) return true;
+    if (count > limit || isLongPath(value['mountPath']) || isLongPath(value['subPath']))
+      return true;
     unvisited.push(...children);
   }
   return false;
+}
+
+function isLongPath(path: unknown): boolean {
+  return typeof path === 'string' && path.length > MAX_PATH_LENGTH;
 }
 
 /**

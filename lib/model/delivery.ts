@@ -38,7 +38,8 @@ export const DELIVERY_REASONS = {
   Unseen: 'the operator may not read Secrets',
   Missing: 'the Secret does not exist',
   UnknownStrategy: 'Fleet Reload does not know its update strategy',
-  TooLarge: 'its pod spec has more than 10000 fields and list items',
+  TooLarge:
+    'its pod spec has more than 10000 fields and list items, or a mount path of over 4096 characters',
   SidecarHostPid: 'the sidecar cannot be added to a pod with hostPID',
   SidecarWindows: 'the sidecar does not run on Windows',
   SidecarDns: 'the sidecar cannot find the operator with this dnsPolicy',

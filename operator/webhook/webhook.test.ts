@@ -51,6 +51,16 @@ test('a pod that is too large is admitted unchanged, with a warning', async () =
   assert.match(String(warnings), /more than 10000 fields and list items/);
 });
 
+test('a pod with a mount path that is too long is admitted unchanged, with advice', async () => {
+  const { answer, asked } = aWebhook({ kind: 'injected', policy: 'web', pod: injected });
+  const volumeMounts = [{ name: 'conf', mountPath: '/a', subPath: 'a'.repeat(4097) }];
+  const spec = { containers: [{ name: 'app', volumeMounts }] };
+  const { body } = await answer(aReview({ object: { ...aPod, spec } }));
+  const { allowed, patch, warnings } = answerIn(body);
+  assert.deepEqual([allowed, patch, asked], [true, null, []]);
+  assert.match(String(warnings), /mount path of over 4096 characters: shorten/);
+});
+
 test('a pod that is not valid is left to the API server, and no policy is looked up', async () => {
   const { answer, asked } = aWebhook({ kind: 'injected', policy: 'web', pod: injected });
   const spec = { ...aPod.spec, volumes: [{ name: 'v' }, { name: 'v' }] };

@@ -66,7 +66,7 @@ const SPECS: Readonly<Record<string, object>> = {
   ),
   "items × a source's name": withApp({}, { name: 'v', configMap: { name: LONG, items: ITEMS } }),
   "items × a mount's path": withApp(
-    { volumeMounts: [{ ...MOUNT, mountPath: `/${LONG}` }] },
+    { volumeMounts: [{ ...MOUNT, mountPath: `/${LONG}`.slice(0, 4_096) }] },
     { name: 'v', configMap: { name: 'c', items: ITEMS } },
   ),
   "variables × a container's name": withApp({
