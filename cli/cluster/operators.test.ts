@@ -44,6 +44,7 @@ test("options that are not set have the operator's defaults", () => {
     webhookReady: 0,
     webhookPort: null,
     namespaces: null,
+    excludedNamespaces: [],
     usesSecrets: true,
     ready: 0,
     replicas: 1,

@@ -15,6 +15,7 @@ import type {
 import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import { type Kube, type KubeObject, NAMESPACES, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
+import { sayExcluded } from '../../lib/kube/pod-marks.ts';
 import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/planned-policy.ts';
 import { type Cluster, MANAGER } from './cluster.ts';
 
@@ -42,6 +43,8 @@ export type Operator = {
   readonly webhook: string;
   /** The namespaces that the operator watches. Null means all. */
   readonly namespaces: readonly string[] | null;
+  /** The namespaces of the Helm value `excludedNamespaces`. */
+  readonly excludedNamespaces: readonly string[];
   readonly usesSecrets: boolean;
   /** The number of Ready replicas. */
   readonly ready: number;
@@ -82,6 +85,25 @@ export async function findOperatorNamespace(cluster: Cluster): Promise<string> {
   return operator?.namespace ?? DEFAULT_NAMESPACE;
 }
 
+/** The namespaces that their operator leaves out, whatever their labels. */
+export function listExcludedBy(operators: readonly Operator[]): readonly string[] {
+  return operators.flatMap((operator) =>
+    operator.excludedNamespaces.filter((namespace) => isWatching(operator, namespace)),
+  );
+}
+
+/** The namespaces in which no pod can be protected, each with a message that says so. */
+export async function listExcludedNamespaces(
+  cluster: Cluster,
+): Promise<ReadonlyMap<string, string>> {
+  const operators = await findOperators(cluster).catch(() => []);
+  const always = ['kube-system', operators[0]?.namespace ?? DEFAULT_NAMESPACE];
+  return new Map([
+    ...always.map((it) => [it, `no pod in ${it} can be protected`] as const),
+    ...listExcludedBy(operators).map((it) => [it, sayExcluded(it)] as const),
+  ]);
+}
+
 type Container = ApiJson<V1Container>;
 export type Deployment = {
   readonly metadata: ApiFields<V1ObjectMeta, 'labels', 'name' | 'namespace'>;
@@ -117,6 +139,7 @@ export function parseOperator(
     webhookReady: webhook?.status?.readyReplicas ?? 0,
     webhookPort: readFlag(container, 'webhook-port') ?? null,
     namespaces: parseNamespaces(readFlag(container, 'namespaces') || '*'),
+    excludedNamespaces: parseNamespaces(readFlag(container, 'excluded-namespaces') ?? '') ?? [],
     usesSecrets: readFlag(container, 'secrets') !== 'false',
     ready: status?.readyReplicas ?? 0,
     replicas: spec.replicas ?? 1,

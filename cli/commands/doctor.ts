@@ -3,14 +3,19 @@
 import { Option } from 'commander';
 import { PODS, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { hasOptInLabel, isSidecar } from '../../lib/kube/pod-marks.ts';
+import { hasOptInLabel, isSidecar, sayExcluded } from '../../lib/kube/pod-marks.ts';
 import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { VERSION } from '../../lib/process/process.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { findPolicy, listPolicies } from '../cluster/objects.ts';
-import { findOperators, getNamespace, type Namespace } from '../cluster/operators.ts';
+import {
+  findOperators,
+  getNamespace,
+  listExcludedBy,
+  type Namespace,
+} from '../cluster/operators.ts';
 import { isReady, listPods, readSidecarReport } from '../cluster/pods.ts';
 import { describeServiceState } from '../cluster/service-state.ts';
 import { findWorkload } from '../cluster/workloads.ts';
@@ -20,6 +25,7 @@ import {
   checkProcessOne,
   checkRights,
   type Finding,
+  failed,
   renderFinding,
 } from '../doctor/checks.ts';
 import { checkFleet } from '../doctor/fleet.ts';
@@ -99,6 +105,8 @@ async function checkNamedPod(cluster: Cluster, name: string): Promise<readonly F
   const { kube, namespace } = cluster;
   const pod = await kube.get<PodManifest>(pathOf(PODS, { namespace, name }));
   if (pod === null) throw new Error(`there is no pod ${name} in the namespace ${namespace}`);
+  if (listExcludedBy(await findOperators(cluster).catch(() => [])).includes(namespace))
+    return [failed('its namespace can opt in', sayExcluded(namespace))];
   const sidecars = allContainers(pod).flatMap((it) => (isSidecar(it.name) ? it.name : []));
   const reports = new Map(
     await Promise.all(

@@ -17,13 +17,13 @@ import {
   listPolicies,
   listPoliciesIn,
 } from '../cluster/objects.ts';
-import { getNamespace } from '../cluster/operators.ts';
+import { getNamespace, listExcludedNamespaces } from '../cluster/operators.ts';
 import { observePods } from '../cluster/pods.ts';
 import { describeServiceState } from '../cluster/service-state.ts';
 import { formatWorkload, parseWorkload } from '../cluster/workloads.ts';
 import { describeLeftBehind } from '../doctor/left-behind.ts';
 import { previewProtection } from '../doctor/preview-protection.ts';
-import { listExcludedNamespaces, needsLabel, readProtection } from '../doctor/protection.ts';
+import { needsLabel, readProtection } from '../doctor/protection.ts';
 import type { ProtectionRow } from '../doctor/protection-row.ts';
 import { fileOption, parseObjects, readFiles } from '../manifests/files.ts';
 import { groupChanges, viewGroups } from '../show/change-groups.ts';
@@ -166,9 +166,9 @@ export const status = filesOrClusterCommand<
 async function sayNoRows(cluster: Cluster, everywhere: boolean): Promise<string> {
   const { namespace } = cluster;
   const excluded = await listExcludedNamespaces(cluster);
-  if (!everywhere && excluded.includes(namespace))
-    return `${namespace} was not examined, because no pod in it can be protected`;
-  const where = everywhere ? `outside ${excluded.join(' and ')}` : `in ${namespace}`;
+  if (!everywhere && excluded.has(namespace))
+    return `nothing was examined: ${excluded.get(namespace)}`;
+  const where = everywhere ? `outside ${[...excluded.keys()].join(', ')}` : `in ${namespace}`;
   return `no Deployment, StatefulSet, DaemonSet, CronJob or running pod ${where} refers to a ConfigMap or Secret`;
 }
 

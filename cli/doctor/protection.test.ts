@@ -334,6 +334,20 @@ test('doctor does not tick where it has not looked', async () => {
   assert.equal(excluded.problem, 'no pod in kube-system can be protected');
 });
 
+test('doctor names the Helm value that excludes a namespace, and does not ask for the label', async () => {
+  const containers = [{ name: 'operator', args: ['--excluded-namespaces=blog,shop'] }];
+  const operator = {
+    metadata: { name: 'fleet-reload', namespace: 'system' },
+    spec: { template: { spec: { containers } } },
+  };
+  const web = { metadata: { name: 'web', namespace: 'shop' }, spec: { template } };
+  // The operator is looked for in all namespaces, so that path names none.
+  const cluster = clusterWith({ '': [operator], deployments: [web] });
+  assert.deepEqual(await readProtection(cluster), []);
+  const { problem } = await checkProtection(cluster);
+  assert.match(problem ?? '', /the Helm value excludedNamespaces lists shop/);
+});
+
 test('the metric counts the same gaps', () => {
   const counts = [[], [policyOf()], [policyOf({}, 'False', 'Unseen')]].map((policies) =>
     Object.values(countUnprotected([workload], policies)).join(),

@@ -10,7 +10,7 @@ import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
-import { findOperatorNamespace, getNamespace } from '../cluster/operators.ts';
+import { getNamespace, listExcludedNamespaces } from '../cluster/operators.ts';
 import { listWorkloads } from '../cluster/workloads.ts';
 import {
   findSurroundings,
@@ -34,11 +34,6 @@ import { findApiReads } from './workload-gaps.ts';
 type ListedWorkload = ReturnType<typeof readWorkload>;
 type WorkloadWithPods = ListedWorkload & Pick<WorkloadState, 'pods' | 'classOf'>;
 
-/** No pod can be protected in kube-system, or in the operator's namespace. */
-export async function listExcludedNamespaces(cluster: Cluster): Promise<readonly string[]> {
-  return ['kube-system', await findOperatorNamespace(cluster)];
-}
-
 /** Leaves out the namespaces of {@link listExcludedNamespaces}. */
 export async function readProtection(
   cluster: Cluster,
@@ -55,7 +50,7 @@ export async function readProtection(
   const workloads = allWorkloads.filter(hasTemplate).map((it) => readWorkload(it.kind, it));
   const { classOf } = findSurroundings(await listClasses(cluster));
   const canBeProtected = ({ namespace }: { readonly namespace: string }) =>
-    !excluded.includes(namespace);
+    !excluded.has(namespace);
 
   // Pods that belong to none of the listed workloads get rows of their own.
   const listedKeys = new Set(workloads.map(ownerKey));
@@ -126,8 +121,8 @@ export function needsLabel({ isExamined, policies, gap }: ProtectionRow): boolea
 /** Fails only if the label would help. Other workloads without a policy count as unknown. */
 export async function checkProtection(cluster: Cluster): Promise<Finding> {
   const title = 'each workload that reads config has a policy';
-  if ((await listExcludedNamespaces(cluster)).includes(cluster.namespace))
-    return undecided(title, `no pod in ${cluster.namespace} can be protected`);
+  const exclusion = (await listExcludedNamespaces(cluster)).get(cluster.namespace);
+  if (exclusion !== undefined) return undecided(title, exclusion);
   let rows: readonly ProtectionRow[] = [];
   const finding = await runCheck(title, async () => {
     rows = await readProtection(cluster);

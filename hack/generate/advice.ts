@@ -96,7 +96,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   RevisionsTooLarge:
     'The revisions of this namespace exceed [their memory](limits.md#size-limits). Abort paused rollouts, and revert refused edits.',
   RightMissing:
-    'The namespace lacks [the label](../guides/protect.md#the-label). Alternatively, the operator is not allowed to read [Secrets](install.md#secrets) here, or the [Nodes](install.md#some-namespaces-only) for `waves[].spread`. Grant the permission, or change the policy.',
+    'The namespace lacks [the label](../guides/protect.md#the-label), or is in the Helm value `excludedNamespaces`. Alternatively, the operator is not allowed to read [Secrets](install.md#secrets) here, or the [Nodes](install.md#some-namespaces-only) for `waves[].spread`. Grant the permission, or change the policy.',
   ClassUnusable:
     "The policy's class is missing or wrong, or the policy differs from [a binding class](../guides/protect.md#make-a-class-binding). No edit rolls out. See `kubectl get reloadclasses`.",
   PolicyTooLarge: 'The spec or its selector exceeds [a limit](limits.md#size-limits). Shorten it.',

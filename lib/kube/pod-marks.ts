@@ -107,6 +107,10 @@ export function optInCommand(namespace: string): string {
   return `label namespace ${namespace} ${PROTECT_LABEL}=manual --overwrite`;
 }
 
+export function sayExcluded(namespace: string): string {
+  return `the Helm value excludedNamespaces lists ${namespace}, so no pod in it can be protected, whatever its labels`;
+}
+
 /** This label of a Namespace names the ReloadClass that all its policies must follow. */
 export const BINDING_CLASS_LABEL = 'fleetreload.dev/binding-class';
 /**

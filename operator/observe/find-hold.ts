@@ -10,7 +10,7 @@ import type { Millis } from '../../lib/model/situation.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
 import { choosePreflight } from '../plan/holds/index.ts';
-import { missingOptIn } from './installation/rights.ts';
+import { findExclusion, missingOptIn } from './installation/rights.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { OVER_BUDGET } from './revisions/contents.ts';
 import type { StoredRevisions } from './revisions/observe-revisions.ts';
@@ -36,6 +36,7 @@ export function findHold(
   const { loaded, regroupedPolicy, reading } = stored;
   const holdBeforePreflight =
     heldBy('PolicyConflict', conflict) ??
+    heldBy('RightMissing', findExclusion(listed.policy, context.rights)) ??
     live.holdBeforeRead ??
     heldBy('RightMissing', missingOptIn(listed.policy, context.isLabelled, context.sees)) ??
     heldBy('ClassUnusable', classFault) ??

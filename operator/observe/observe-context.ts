@@ -26,7 +26,7 @@ import type { Link } from '../link/link.ts';
 import type { Burst } from '../plan/holds/index.ts';
 import type { Slots } from '../webhook/slots/slots.ts';
 import type { WebhookHealth } from './installation/observe-webhook.ts';
-import type { Sees } from './installation/rights.ts';
+import type { Rights, Sees } from './installation/rights.ts';
 import type { Discovery } from './sources/discover.ts';
 import type { Changes } from './sources/edit-times.ts';
 
@@ -37,6 +37,11 @@ import type { Changes } from './sources/edit-times.ts';
 export type ObserveContext = {
   /** The operator's own namespace. A freeze on it applies to the whole cluster. */
   readonly namespace: string;
+  /**
+   * The namespaces that the operator is configured to watch, and those in which it may read
+   * Secrets.
+   */
+  readonly rights: Rights;
   /** What the watches can really read. RBAC may allow less than `rights`. */
   readonly sees: Sees;
   readonly policies: Pick<Store<PolicyEntry>, 'get' | 'list'>;

@@ -2,18 +2,12 @@ import type { Kube } from '../../lib/kube/client.ts';
 import type { Quota } from '../../lib/kube/namespace-limits.ts';
 import type { Expiring } from '../../lib/limits/limiters.ts';
 import type { Millis } from '../../lib/model/situation.ts';
-import type { Rights } from '../observe/installation/rights.ts';
 import type { ObserveCache, ObserveContext } from '../observe/observe-context.ts';
 import type { FailedLog, PodsOnCandidate } from './history/reload-status.ts';
 
 /** What `report/` needs of the leader: all that `observe/` reads, and the right to write. */
 export type ReportContext = ObserveContext & {
   readonly kube: Kube;
-  /**
-   * The namespaces that the operator is configured to watch, and those in which it may read
-   * Secrets.
-   */
-  readonly rights: Rights;
   /** The names of the receivers of messages about that namespace, such as a Slack channel. */
   readonly receiversFor: (namespace: string) => readonly string[];
   readonly quotas: { readonly list: (namespace: string) => readonly Quota[] };

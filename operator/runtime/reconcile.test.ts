@@ -14,7 +14,7 @@ import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { StableOwner } from '../../lib/sources/stable.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
 import { SecretsUnknownError } from '../observe/installation/rights.ts';
-import { SEES_ALL } from '../observe/testing/all-rights.ts';
+import { ALL_RIGHTS, SEES_ALL } from '../observe/testing/all-rights.ts';
 import type { Offer } from '../webhook/slots/offer.ts';
 import { createSlots } from '../webhook/slots/slots.ts';
 import { createLoop } from './leader/loop.ts';
@@ -674,4 +674,14 @@ test('a generated policy takes no step until its workload is analysed', async ()
   isPending = false;
   await reconcileOnce();
   assert.deepEqual(events, ['CalledBack']);
+});
+
+test('a policy in an excluded namespace names the Helm value, and does not ask for the label', async () => {
+  const rights = { ...ALL_RIGHTS, excludedNamespaces: ['shop'] };
+  const policy = { ...REVERTED, status: undefined };
+  const { reconcileOnce, status } = setUp(policy, { rights, isLabelled: () => false });
+  await reconcileOnce();
+  const [{ reason, text } = {}] = status()?.reasons ?? [];
+  assert.equal(reason, 'RightMissing');
+  assert.match(text ?? '', /the Helm value excludedNamespaces lists shop/);
 });

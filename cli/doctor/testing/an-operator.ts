@@ -10,6 +10,7 @@ export function anOperator(overrides: Partial<Operator> = {}): Operator {
     lease: 'my-fleet-reload',
     webhook: 'my-fleet-reload',
     namespaces: null,
+    excludedNamespaces: [],
     usesSecrets: true,
     ready: 2,
     replicas: 2,

@@ -6,7 +6,7 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../../crds/source.ts';
 import { isGenerated } from '../../../lib/inject/claim.ts';
-import { optInCommand, SECRETS_ADVICE } from '../../../lib/kube/pod-marks.ts';
+import { optInCommand, SECRETS_ADVICE, sayExcluded } from '../../../lib/kube/pod-marks.ts';
 import type { BoundRole } from '../../../lib/kube/role-bindings.ts';
 import { HOSTNAME } from '../pods/selected-pods.ts';
 
@@ -113,17 +113,29 @@ export function missingRight(
 }
 
 /**
- * Returns a message with advice if the namespace lacks the opt-in label. `mode: Observe` and
- * `mode: Leave` work without it, and a generated policy leaves automatically when it is removed.
+ * `mode: Observe` and `mode: Leave` work without the opt-in label, and a generated policy leaves
+ * automatically when it is removed.
  */
+function needsOptIn(policy: ReloadPolicy): boolean {
+  const { mode } = policy.spec;
+  return mode !== 'Leave' && mode !== 'Observe' && !isGenerated(policy);
+}
+
+/** Returns a message if the namespace cannot opt in. Advice about the label would not help then. */
+export function findExclusion(policy: ReloadPolicy, { excludedNamespaces }: Rights): string | null {
+  const { namespace } = policy.metadata;
+  const isExcluded = excludedNamespaces.includes(namespace);
+  return isExcluded && needsOptIn(policy) ? sayExcluded(namespace) : null;
+}
+
+/** Returns a message with advice if the namespace lacks the opt-in label. */
 export function missingOptIn(
   policy: ReloadPolicy,
   isLabelled: (namespace: string) => boolean,
   sees: Sees,
 ): string | null {
   const { namespace, name } = policy.metadata;
-  const isOnItsWayOut = policy.spec.mode === 'Leave' || isGenerated(policy);
-  if (isLabelled(namespace) || isOnItsWayOut || policy.spec.mode === 'Observe') return null;
+  if (isLabelled(namespace) || !needsOptIn(policy)) return null;
   const message = `the namespace has not opted in: kubectl ${optInCommand(namespace)}`;
   if (!sees.boundNamespaces().includes(namespace)) return message;
   return `${message}. The operator can still read Secrets here, until the pods have left: kubectl reload leave ${name} -n ${namespace}`;

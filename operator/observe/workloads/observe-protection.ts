@@ -23,7 +23,7 @@ import { type DeliveryContext, isOnlyPinned, observeDeliveries } from './observe
 /** The part of the watches that decides about generated policies. */
 type Protection = {
   readonly classesIn: (namespace: string) => NamespaceClasses;
-  /** The Namespace has the label with the value `false`. */
+  /** The Namespace has the label with the value `false`, or is in `excludedNamespaces`. */
   readonly isUnprotectedOnPurpose: (namespace: string) => boolean;
   /** Without a namespace: the workloads of all namespaces. */
   readonly workloadsIn: (

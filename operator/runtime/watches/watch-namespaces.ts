@@ -74,6 +74,6 @@ function stripNamespace(raw: { readonly metadata: Metadata }, excluded: readonly
     bindingClass: bindingClassOf(metadata),
     className,
     fleet: readFleetLabels(metadata.labels),
-    isUnprotectedOnPurpose: metadata.labels?.[PROTECT_LABEL] === 'false',
+    isUnprotectedOnPurpose: isExcluded || metadata.labels?.[PROTECT_LABEL] === 'false',
   };
 }
