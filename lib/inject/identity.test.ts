@@ -183,3 +183,14 @@ for (const [volume, securityContext, user, why] of [
     assert.equal(injection.kind, 'injected');
     assert.equal(injection.pod.spec.initContainers?.[0]?.securityContext?.runAsUser, user);
   });
+
+test("an app that may run as root gets the sidecar beside a reloader that may not, as in Fluent Bit's chart", () => {
+  const policy = aPolicy({ sources: POLICY.spec.sources, handle: { fileWatch: {} } });
+  const [app] = SPEC.containers;
+  const securityContext = { runAsNonRoot: true, runAsUser: 65532 };
+  const containers = [app, { ...app, name: 'reloader', securityContext }];
+  const pod = { ...podOf('web'), spec: { volumes: SPEC.volumes, containers } };
+  const injection = inject(pod as PodManifest, [policy], OPTIONS);
+  assert.equal(injection.kind, 'injected');
+  assert.equal(injection.pod.spec.initContainers?.[0]?.securityContext?.runAsNonRoot, true);
+});
