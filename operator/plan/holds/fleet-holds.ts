@@ -84,7 +84,9 @@ function holdRevision(
     const [reason] = answers.filter(({ kind }) => kinds.includes(kind)).flatMap(toReason);
     return reason === undefined ? null : holdIndefinitely(reason);
   };
-  if (obeys === 'stop' || cannotWait(snapshot)) return holdBy(['stopped']);
+  // The next pod may come at any time, and an app that is down needs its fix.
+  const isDown = snapshot.pods.length > 0 && snapshot.pods.every((it) => isFailing(it, snapshot));
+  if (obeys === 'stop' || isNextStart(snapshot) || isDown) return holdBy(['stopped']);
   const byFailure = holdBy(['stopped']) ?? holdBy(['sourceFailed']);
   if (byFailure !== null || obeys === 'failures') return byFailure;
 
@@ -103,18 +105,10 @@ function isNeverHeld(snapshot: Snapshot, fleet: FleetSituation, revision: Revisi
     .map(([source]) => source);
   const isSecret = (source: string) => source.startsWith('Secret/');
   if (changed.every((it) => isSecret(it) && !(it in fleet.record.sources))) return true;
-  return changed.some(isSecret) && isSecretNeededNow(snapshot);
-}
+  if (!changed.some(isSecret)) return false;
 
-/** The next pod may come at any time, and an app that is down needs its fix. */
-function cannotWait(snapshot: Snapshot): boolean {
-  const { pods } = snapshot;
-  return isNextStart(snapshot) || (pods.length > 0 && pods.every((it) => isFailing(it, snapshot)));
-}
-
-/** The old value is revoked, has expired, or may be the reason why pods fail. */
-function isSecretNeededNow(snapshot: Snapshot): boolean {
-  // A failing canary says nothing about the old value.
+  // The old value may be revoked, expired, or the reason why pods fail. A failing canary says
+  // nothing about the old value.
   const pods = snapshot.pods.filter((pod) => !runsCandidate(pod, snapshot));
   const withoutRelease = { ...snapshot, pods, releases: [] };
   return hasRevokedSecret(snapshot, snapshot.stable) || isNeededNow(withoutRelease);

@@ -99,17 +99,14 @@ function followChange(
 
 /** The change is in stable, but the pods may be on their way back from it. */
 function findStableState(view: View, fleet: FleetSituation, change: SharedChange): ChangeState {
-  const { candidate, rollout } = view;
+  const { candidate, rollout, situation, pods } = view;
   const isOnTheWayBack = candidate !== null && !hasChange(fleet, candidate, change);
   const isUndo = causeOf(rollout).bypassesSources;
   if (isOnTheWayBack && isUndo) return 'Failed';
   if (isOnTheWayBack && rollout.noWaves === 'GoingBack') return 'Withdrawn';
-  return isProved(view, change) ? 'Done' : 'Unproved';
-}
-
-function isProved({ situation, pods }: View, change: SharedChange): boolean {
   const hasReachedPods = situation.progress?.waves.some((wave) => wave.pods > 0) === true;
-  return change.state === 'Done' || (isRollingOut(change) && hasReachedPods && pods.length > 0);
+  const isJustProved = isRollingOut(change) && hasReachedPods && pods.length > 0;
+  return change.state === 'Done' || isJustProved ? 'Done' : 'Unproved';
 }
 
 /** The source has been reverted, or a later change of it has succeeded. */
