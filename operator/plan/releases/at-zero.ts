@@ -7,6 +7,7 @@
  */
 
 import { openedWaves } from '../../../lib/model/progress.ts';
+import type { Failure, Reason } from '../../../lib/model/situation.ts';
 import { runsCandidate, startedPods } from '../pods/index.ts';
 import {
   type ActiveView,
@@ -33,14 +34,11 @@ export function isScaledToZero({ situation }: Facts): boolean {
  * approvals first, because any number of pods may come.
  */
 export function isTriedOnFirstPods(snapshot: Snapshot): boolean {
-  const { rollout, policy } = snapshot;
+  const { rollout, policy, state, stable, candidate, stableWithNewSecrets, workloads } = snapshot;
   if (!isActive(rollout) || !rollout.isAtZero || rollout.kind === 'Pending') return false;
-  const needsApproval = policy.waves.slice(openedWaves(rollout)).some(({ approval }) => approval);
-  return !needsApproval && hasWayBack(snapshot);
-}
+  if (policy.waves.slice(openedWaves(rollout)).some(({ approval }) => approval)) return false;
 
-function hasWayBack(snapshot: Snapshot): boolean {
-  const { rollout, state, stable, candidate, stableWithNewSecrets, workloads } = snapshot;
+  // The first pods need a way back.
   const changesConfigMaps = candidate !== (stableWithNewSecrets ?? stable);
   const isGoingBack = rollout.noWaves === 'GoingBack' || causeOf(rollout).bypassesSources;
   const hasStableSpecs = digestSpecs(workloads) === state.stable?.specs;
@@ -69,6 +67,18 @@ export function passesAtZero(view: ActiveView): boolean {
   if (!isScaledToZero(view)) return false;
   if (openReleases(view).some(({ isSameSpec }) => !isSameSpec)) return true;
   return rollout.isAtZero && (!isTriedOnFirstPods(view) || isPromoted(rollout));
+}
+
+/**
+ * The pods were failing when they were scaled away, so their verdict will never come. They might
+ * have recovered, so the first such failure earns a second try.
+ */
+export function findFailureAtZero(view: ActiveView): Failure | null {
+  const isFailing = (it: Reason) => it.reason === 'CanaryFailing' || it.reason === 'PodRestarting';
+  const failing = view.state.reasons.find(isFailing);
+  if (failing === undefined || !isScaledToZero(view)) return null;
+  const reason = causeOf(view.rollout).isLastTry ? 'PodNotReady' : 'Undecided';
+  return { reason, message: `the pods were scaled away while they were failing: ${failing.text}` };
 }
 
 /**

@@ -5,6 +5,7 @@ export { awaitsPromotion, isEditOfArgoRelease, takesEdit } from './argo-releases
 export {
   awaitsScaleUp,
   awaitsTurn,
+  findFailureAtZero,
   isScaledToZero,
   isTriedOnFirstPods,
   passesAtZero,
