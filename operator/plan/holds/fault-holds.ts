@@ -19,14 +19,11 @@ export function holdByConflict({ source }: Snapshot): Hold | null {
 
 /**
  * A fault of the sources holds each rollout that needs their content. A restart does not need it.
- * An undo (`bypassesSources`) is held only by a fault that concerns more than the edit.
+ * An undo is held only by a fault that concerns more than the edit.
  */
-export function holdBySources(
-  { source }: Snapshot,
-  { restart, bypassesSources }: Cause,
-): Hold | null {
+export function holdBySources({ source }: Snapshot, { restart, isUndo }: Cause): Hold | null {
   if (source.kind !== 'held' || restart !== null) return null;
-  if (bypassesSources && holdsOnlyTheEdit(source)) return null;
+  if (isUndo && holdsOnlyTheEdit(source)) return null;
   return holdIndefinitely({ reason: source.reason, text: source.message });
 }
 

@@ -51,8 +51,8 @@ export function holdStartByFleet(snapshot: Snapshot): Hold | null {
 export function holdByFleet(snapshot: Snapshot): Hold | null {
   const { fleet, rollout, candidate, pods } = snapshot;
   if (fleet === undefined || candidate === null || !isActive(rollout)) return null;
-  const { obeysRefusals, renews } = currentCause(rollout);
-  const obeysFleet = (obeysRefusals || renews) && rollout.noWaves === null;
+  const { isNewChange, renews } = currentCause(rollout);
+  const obeysFleet = (isNewChange || renews) && rollout.noWaves === null;
   if (!obeysFleet) return null;
   const awaitsFirstPod =
     isTriedOnFirstPods(snapshot) && !pods.some((pod) => runsCandidate(pod, snapshot));

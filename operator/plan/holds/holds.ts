@@ -138,7 +138,8 @@ export function currentStop(snapshot: Snapshot, next?: Cause): Hold | null {
   if (next === undefined && isTriedOnFirstPods(snapshot)) return null;
   const cause = next ?? currentCause(snapshot.rollout);
   if (freeze !== null) return holdIndefinitely({ reason: 'Frozen', text: freeze });
-  if (window.open || !cause.waitsForWindow) return null;
+  const waitsForWindow = cause.isNewChange || cause.restart !== null;
+  if (window.open || !waitsForWindow) return null;
   // A closed window has no opening time only if the policy's windows cannot be read.
   if (window.changesAt === null)
     return holdIndefinitely({ reason: 'WindowInvalid', text: window.mistake });

@@ -42,8 +42,7 @@ export function finishesFirst(snapshot: ActiveSnapshot): boolean {
 
 /** The rollout is an undo, and the new edit still has the change that is being undone. */
 function wouldReverseUndo({ rollout, broughtBack }: ActiveSnapshot): boolean {
-  const isUndo = causeOf(rollout).bypassesSources;
-  return isUndo && broughtBack !== undefined;
+  return causeOf(rollout).isUndo && broughtBack !== undefined;
 }
 
 /**

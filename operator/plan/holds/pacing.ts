@@ -125,7 +125,7 @@ export function holdByOtherPolicy(snapshot: Snapshot): Hold | null {
 export function holdByRefusedCandidate(snapshot: Snapshot): Hold | null {
   const { candidateRefusedBy, rollout, now } = snapshot;
   if (candidateRefusedBy === undefined || !isActive(rollout)) return null;
-  if (!currentCause(rollout).obeysRefusals || rollout.noWaves !== null) return null;
+  if (!currentCause(rollout).isNewChange || rollout.noWaves !== null) return null;
   if (!hasPodToProtect(snapshot)) return null;
   return holdUntil({ reason: 'RefusedElsewhere', names: [candidateRefusedBy] }, now + TURN_POLL_MS);
 }

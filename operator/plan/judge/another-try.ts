@@ -10,7 +10,6 @@ import type { Millis, Quarantined, StartCause } from '../../../lib/model/situati
 import { isStableDown } from '../pods/index.ts';
 import { isRenewal, rollsOutWith, waitingReleases } from '../releases/index.ts';
 import {
-  causeOf,
   findFailure,
   hasExpiredCertificate,
   isSameTarget,
@@ -56,7 +55,7 @@ export function renewalRetryAt(view: View): Millis | null {
  */
 function mayRescue(view: View, { revision, reason, isFinal }: Quarantined): boolean {
   const { rollout, stable } = view;
-  const wasLastRolloutRescue = causeOf(rollout).wasRefused;
+  const wasLastRolloutRescue = rollout.startedBy?.kind === 'Rescue';
   // A failure `isFinal` if it ended a second try or a rescue.
   if (wasLastRolloutRescue || isFinal) return false;
   const isContentAlone = revision !== stable && waitingReleases(view).length === 0;

@@ -21,7 +21,7 @@ import type {
   Measurement,
   Millis,
 } from '../../../lib/model/situation.ts';
-import { bakingSince, causeOf, type View } from '../state/index.ts';
+import { bakingSince, type View } from '../state/index.ts';
 import { findOpenWave, openBakeMs } from '../waves/index.ts';
 import { unjudged, verdictOf } from './create-verdict.ts';
 import { isOnAllPods, lastComparison, watchedSince } from './measurements.ts';
@@ -129,7 +129,7 @@ function canSecondTryDecide(
   { isAgainstBefore }: ComparisonVerdict,
 ): boolean {
   if (gate.kind === 'values' || isAgainstBefore) return false;
-  const isSecondTry = causeOf(view.rollout).comparesFreshPods;
+  const isSecondTry = view.rollout.startedBy?.kind === 'SecondTry';
   return isSecondTry || wouldGetSecondTry(view);
 }
 

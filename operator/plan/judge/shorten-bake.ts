@@ -72,7 +72,7 @@ function hasFailedBefore({ rollout, state, candidate, stable }: ActiveView): boo
     ({ revision, specs }) =>
       revision === candidate && (candidate !== stable || specs === rollout.candidate.specs),
   );
-  return isRepeat || causeOf(rollout).followsFailure;
+  return isRepeat || causeOf(rollout).isLastTry || rollout.startedBy?.kind === 'Retry';
 }
 
 /** An only pod has the change already. But its release waits while the old pod is kept. */

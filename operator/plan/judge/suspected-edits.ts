@@ -39,8 +39,8 @@ function wouldRollBack(view: View): boolean {
  * pod: a ReplicaSet deletes its newest pod first, and a StatefulSet cannot create one.
  */
 export function wouldGetSecondTry(view: View): boolean {
-  const { getsSecondTry } = causeOf(view.rollout);
-  return getsSecondTry && wouldRollBack(view) && openReleases(view).length === 0;
+  const isFirstTry = causeOf(view.rollout).isNewChange || view.rollout.startedBy?.kind === 'Retry';
+  return isFirstTry && wouldRollBack(view) && openReleases(view).length === 0;
 }
 
 /**
@@ -50,7 +50,7 @@ export function wouldGetSecondTry(view: View): boolean {
  */
 export function planSecondTry(view: View): Pick<Measure, 'fresh' | 'warm'> {
   const { rollout } = view;
-  if (!causeOf(rollout).comparesFreshPods) return {};
+  if (rollout.startedBy?.kind !== 'SecondTry') return {};
   if (rollout.wave === 0) return { fresh: freshPods(view).map(({ uid }) => uid) };
   const firstWavePassedAt = rollout.waves[0]?.passedAt ?? 0;
   const warm = canaryPods(view).filter(({ running }) => (running?.at ?? 0) < firstWavePassedAt);

@@ -6,7 +6,7 @@
 
 import type { GateVerdict, Millis, TargetPod } from '../../../lib/model/situation.ts';
 import { latest } from '../../../lib/model/words.ts';
-import { bakingSince, causeOf, type View } from '../state/index.ts';
+import { bakingSince, type View } from '../state/index.ts';
 import {
   hasLostReadiness,
   isCrashing,
@@ -65,7 +65,7 @@ function maySkipBakes({ workloads, rollout }: View): boolean {
   if (workloads.length > 1) return false;
   const isFirstWave = rollout.wave === 0;
   // Content that was proved bad once has to bake in its first wave.
-  const mustBake = causeOf(rollout).wasRefused && isFirstWave;
+  const mustBake = rollout.startedBy?.kind === 'Rescue' && isFirstWave;
   return !mustBake;
 }
 

@@ -40,7 +40,7 @@ export function isTriedOnFirstPods(snapshot: Snapshot): boolean {
 
   // The first pods need a way back.
   const changesConfigMaps = candidate !== (stableWithNewSecrets ?? stable);
-  const isGoingBack = rollout.noWaves === 'GoingBack' || causeOf(rollout).bypassesSources;
+  const isGoingBack = rollout.noWaves === 'GoingBack' || causeOf(rollout).isUndo;
   const hasStableSpecs = digestSpecs(workloads) === state.stable?.specs;
   return changesConfigMaps && hasStableSpecs && !isGoingBack;
 }

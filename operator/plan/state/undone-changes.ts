@@ -58,6 +58,6 @@ export function listGuardedChanges(
   contains: (revision: Revision | null, change: UndoneChange) => boolean,
 ): readonly UndoneChange[] {
   if (live === progress.stable) return [];
-  const undoTarget = causeOf(progress).bypassesSources ? progress.candidate : null;
+  const undoTarget = causeOf(progress).isUndo ? progress.candidate : null;
   return progress.takenBack.filter((change) => !contains(undoTarget ?? progress.stable, change));
 }

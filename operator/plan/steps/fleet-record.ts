@@ -101,7 +101,7 @@ function followChange(
 function findStableState(view: View, fleet: FleetSituation, change: SharedChange): ChangeState {
   const { candidate, rollout, situation, pods } = view;
   const isOnTheWayBack = candidate !== null && !hasChange(fleet, candidate, change);
-  const isUndo = causeOf(rollout).bypassesSources;
+  const { isUndo } = causeOf(rollout);
   if (isOnTheWayBack && isUndo) return 'Failed';
   if (isOnTheWayBack && rollout.noWaves === 'GoingBack') return 'Withdrawn';
   const hasReachedPods = situation.progress?.waves.some((wave) => wave.pods > 0) === true;

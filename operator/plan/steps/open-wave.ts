@@ -48,9 +48,9 @@ export function openWave(snapshot: ActiveSnapshot): State {
 export function approvalNeeded(snapshot: Snapshot): readonly Reason[] | null {
   const { rollout, policy } = snapshot;
   const isApproved = findApprover(rollout) !== null;
-  const { waitsForApproval, renews } = currentCause(rollout);
+  const { renews } = currentCause(rollout);
   const isWaived = renews && policy.renewalsSkipApproval === true;
-  if (isApproved || !waitsForApproval || isWaived) return null;
+  if (isApproved || isWaived || rollout.noWaves === 'GoingBack') return null;
   const waits: Reason = { reason: 'AwaitingApproval', ...countWave(openedWaves(rollout), policy) };
   const undoneChange = undoneInCandidate(snapshot);
   if (undoneChange !== undefined)

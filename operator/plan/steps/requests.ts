@@ -15,7 +15,6 @@ import { cut } from '../../../lib/text/cut.ts';
 import { waitingReleases } from '../releases/index.ts';
 import {
   addToQuarantine,
-  causeOf,
   hasCandidate,
   inServingSpecs,
   isActive,
@@ -73,8 +72,7 @@ export function recordRefusal(last: State['refusal'], answer: Plan['answer']): S
  */
 function isRollbackOvertaken(view: View): boolean {
   if (view.rollout.kind !== 'Returning') return false;
-  const next = followTarget(view);
-  return next !== null && causeOf(next.rollout).isStartedByTemplate;
+  return followTarget(view)?.rollout.startedBy?.kind === 'Release';
 }
 
 /**

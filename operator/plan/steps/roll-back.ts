@@ -44,8 +44,7 @@ export function failCandidate(view: ActiveView, before: State, fullFailure: Fail
  */
 function isEditTakenBack(rollout: ActiveRollout, { reason }: Failure): boolean {
   const hasReachedPods = rollout.kind !== 'Pending';
-  const isUndo = causeOf(rollout).bypassesSources;
-  return isByPerson(reason) && hasReachedPods && !isUndo;
+  return isByPerson(reason) && hasReachedPods && !causeOf(rollout).isUndo;
 }
 
 /**

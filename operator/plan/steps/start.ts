@@ -123,12 +123,12 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
 /** Why all pods move at once. Null for the usual waves. */
 function whyNoWaves(view: View, start: Start, heldBack: readonly Release[]): NoWaves | null {
   const { source } = view;
-  const { revision } = start;
-  const { restart, skipsWaves, wasRefused } = causeOf(start);
+  const { revision, startedBy } = start;
+  const { restart, isUndo } = causeOf(start);
   // A restart always has waves. So does content that was refused once: one pod has to prove it.
-  if (restart !== null || wasRefused) return null;
-  if (skipsWaves === 'always') return 'GoingBack';
-  if (skipsWaves === 'ifStableBefore' && wasStable(view, revision, heldBack)) return 'GoingBack';
+  if (restart !== null || startedBy.kind === 'Rescue') return null;
+  if (startedBy.kind === 'Rollback') return 'GoingBack';
+  if (isUndo && wasStable(view, revision, heldBack)) return 'GoingBack';
   // All pods need the same content of a source with `together: true`, such as a shared key.
   const isLiveRevision = source.kind === 'present' && source.revision === revision;
   if (isLiveRevision && source.isTogether) return 'Together';

@@ -40,7 +40,7 @@ function isFirstTryWithRollback(snapshot: Snapshot): boolean {
 }
 
 function isFirstWaveOfEdit({ rollout }: Snapshot): boolean {
-  return causeOf(rollout).refusesEarly && !hasPassedWave(rollout);
+  return causeOf(rollout).isNewChange && !hasPassedWave(rollout);
 }
 
 /** All these pods are serving on stable, and have needed only one start. */

@@ -22,7 +22,7 @@ import {
   runsStable,
   startedPods,
 } from '../pods/index.ts';
-import { causeOf, isActive, type Snapshot, type View } from '../state/index.ts';
+import { isActive, type Snapshot, type View } from '../state/index.ts';
 import { findOpenWave, waveSize } from './waves.ts';
 
 /** The lowest group goes first. */
@@ -195,8 +195,8 @@ function rankInGroup(snapshot: Snapshot, pod: TargetPod): string {
  */
 export function freshPods(snapshot: Snapshot): readonly TargetPod[] {
   const { pods, policy, rollout } = snapshot;
-  if (!causeOf(rollout).comparesFreshPods || !policy.gates.some(({ kind }) => kind === 'errors'))
-    return [];
+  const isSecondTry = rollout.startedBy?.kind === 'SecondTry';
+  if (!isSecondTry || !policy.gates.some(({ kind }) => kind === 'errors')) return [];
   const onStable = startedPods(pods).filter((pod) => runsStable(pod, snapshot));
   const oldestFirst = onStable.toSorted(
     (a, b) => (a.running?.at ?? 0) - (b.running?.at ?? 0) || (a.uid < b.uid ? -1 : 1),
