@@ -13,8 +13,24 @@ import { QUARANTINED_MAX, ReloadPolicyStatus } from '../../crds/reload-policy-st
 import { APPROVED_BY_MAX, BY_MAX, Outcome, WAVES_MAX } from '../../crds/rollout.ts';
 import { INITIAL_PROGRESS } from '../model/progress.ts';
 import { sayReasons } from '../model/reasons.ts';
-import type { Progress, TargetPod } from '../model/situation.ts';
+import type { Progress, RevisionAnswer, TargetPod } from '../model/situation.ts';
 import { buildStatus as build, progressOf, type StatusFacts } from './policy-status.ts';
+
+const OLD_REFUSAL = { reload: 'web-retry', refused: 'the policy is paused' };
+for (const [stored, lastAnswer, what] of [
+  [
+    { request: 'web-undo', refusal: OLD_REFUSAL },
+    { reload: 'web-undo', refused: null },
+    'accepted',
+  ],
+  [{ refusal: OLD_REFUSAL }, OLD_REFUSAL, 'refused'],
+] as const)
+  test(`a request that an older operator has ${what} keeps its answer`, () => {
+    const progress = progressOf({ rollout: 1, memory: { progress: stored } });
+    assert.ok(progress);
+    const rewritten = buildStatus({ ...EMPTY_FACTS, progress }, undefined);
+    assert.deepEqual(rewritten.memory?.progress, { lastAnswer });
+  });
 
 test('the fullest status of two sources is under 16 KiB', () => {
   const status = fullStatus();
@@ -274,12 +290,12 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
     undone: fc.option(revision),
     signals: fc.option(fc.constant({ rollout: 3, sources: ['AccessLog'], gates: ['health'] })),
     renewedAt: fc.option(at),
-    hasLeft: fc.boolean(),
     stableSpecs: fc.option(revision),
     candidateSpecs: fc.option(revision),
     pace: fc.constantFrom('Moving', 'Held', 'Overdue'),
-    request: fc.option(textUpTo(253)),
-    refusal: fc.option(plainRecord({ reload: textUpTo(253), refused: textUpTo(253) })),
+    lastAnswer: fc.option(
+      plainRecord<RevisionAnswer>({ reload: textUpTo(253), refused: fc.option(textUpTo(253)) }),
+    ),
     outcome: fc.option(fc.constantFrom(...Outcome.options)),
     phase: fc.constantFrom('Healthy', 'Progressing', 'Paused', 'Degraded'),
     reasons: fc.array(

@@ -164,7 +164,7 @@ test('an answered request emits an Event with its result or the reason for refus
     reason: 'RequestRefused',
     message: 'ReloadRequest web-undo-x is refused: r9 is not kept',
   });
-  const lifted = { ...failed, quarantined: [], request: 'web-1' };
+  const lifted = { ...failed, quarantined: [], lastAnswer: { reload: 'web-1', refused: null } };
   const [taken] = transitionsOf(failed, lifted, {
     reload: 'web-retry-x (0d9a8b7c)',
     refused: null,

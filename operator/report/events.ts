@@ -182,7 +182,7 @@ function actionEvent(before: Progress, after: NamedProgress, answer: Plan['answe
       'TakenBack',
       `${after.subject}: ${sayAction(actionName(removed), removed)} is taken back`,
     );
-  if (answer === null || before.request === answer.reload) return null;
+  if (answer === null || before.lastAnswer?.reload === answer.reload) return null;
   return normal(
     'RequestTaken',
     `${sayRequest(answer.reload)} was accepted: ${describeRequestEffect(before, after)}`,

@@ -2,6 +2,7 @@
 
 import { alwaysReplacesPods } from '../../lib/inject/claim.ts';
 import type { Pod } from '../../lib/kube/pods.ts';
+import { hasLeftPods, INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type { Millis, Plan, Progress, Source } from '../../lib/model/situation.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
@@ -52,8 +53,10 @@ export async function prepareNamespace(
   context: Context,
 ): Promise<boolean> {
   const { policy, situation, reading } = observed;
-  if (planned.progress.hasLeft)
-    return situation.progress?.hasLeft === true || (await forgetKept(policy, context));
+  if (hasLeftPods(planned.progress))
+    return (
+      hasLeftPods(situation.progress ?? INITIAL_PROGRESS) || (await forgetKept(policy, context))
+    );
   if (situation.isObserving !== true && usesSidecars(observed))
     await context.publishCa(policy.metadata.namespace, labelsOf(reading));
   return true;
@@ -84,7 +87,7 @@ async function keepRevisions(
   const needsCa = getsFirstSidecars(observed, planned) && context.lead.isLeading();
   const caRefusal = needsCa ? await context.publishCa(namespace, labelsOf(reading)) : null;
 
-  const inUse = planned.hasLeft ? [] : [planned.stable, planned.candidate];
+  const inUse = hasLeftPods(planned) ? [] : [planned.stable, planned.candidate];
   const sourcesInUse = contents.flatMap(({ name, sources }) =>
     inUse.includes(name) ? sources : [],
   );
@@ -100,7 +103,7 @@ async function keepRevisions(
 function getsFirstSidecars({ policy, situation, selected }: Observed, planned: Progress): boolean {
   if (
     planned.stable === null ||
-    planned.hasLeft ||
+    hasLeftPods(planned) ||
     alwaysReplacesPods(policy) ||
     situation.isObserving
   )

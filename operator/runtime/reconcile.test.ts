@@ -228,7 +228,7 @@ test('a policy that returns after leaving starts over, because its copies were d
     stableRevision: 'f'.repeat(16),
     revisions,
     reasons,
-    memory: { digestKey: '01234567', epoch: 7, progress: { hasLeft: true } },
+    memory: { digestKey: '01234567', epoch: 7 },
   };
   const { reconcileOnce, status: recorded, raisedEpochs } = setUp({ ...REVERTED, status });
   await reconcileOnce();

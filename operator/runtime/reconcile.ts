@@ -4,6 +4,7 @@
  */
 
 import { isGenerated } from '../../lib/inject/claim.ts';
+import { hasLeftPods } from '../../lib/model/progress.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { earliest } from '../../lib/model/words.ts';
 import { record } from '../act/record.ts';
@@ -91,7 +92,7 @@ async function runSteps(key: string, context: Context): Promise<Millis | null> {
   // 6. Report, even if acting has failed. The next reconcile would not report this change.
   await reportChange(kept, recorded, context);
   if (acted.status === 'rejected') throw acted.reason;
-  if (planned.progress.hasLeft) return null;
+  if (hasLeftPods(planned.progress)) return null;
   await reportState(kept, recorded, context);
 
   const renewAt = nextRenewalAt(recorded.status, now);

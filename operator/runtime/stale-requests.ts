@@ -55,6 +55,6 @@ async function isPolicyCurrent(policy: ReloadPolicy, kube: Context['kube']): Pro
 }
 
 function handledRequests({ status }: ReloadPolicy) {
-  const { actions, request, refusal } = rememberedIn(status);
-  return { rollout: status?.rollout, request, refusal, actions: actions.map(({ id }) => id) };
+  const { actions, lastAnswer } = rememberedIn(status);
+  return { rollout: status?.rollout, lastAnswer, actions: actions.map(({ id }) => id) };
 }

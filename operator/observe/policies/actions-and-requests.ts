@@ -63,9 +63,9 @@ export function nextRequests(
   const open = requestsOf(policy, requests).filter(isOpen);
   const queues = Map.groupBy(open, (request) => chooseQueue(request, policy));
   // A request that has taken effect needs its answer first, or it would take effect again later.
-  const { actions, request: lastAccepted } = rememberedIn(policy.status);
+  const { actions, lastAnswer } = rememberedIn(policy.status);
   const isRecorded = (it: ReloadRequest) =>
-    actions.some(({ id }) => id === requestId(it)) || requestName(it) === lastAccepted;
+    actions.some(({ id }) => id === requestId(it)) || requestName(it) === lastAnswer?.reload;
   return [...queues.values()].map((queue) => queue.find(isRecorded) ?? queue.reduce(olderRequest));
 }
 

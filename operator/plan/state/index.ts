@@ -70,6 +70,6 @@ export {
   type View,
   withReasons,
 } from './snapshot.ts';
-export { candidacyIn, loadState, storeState } from './stored-state.ts';
+export { loadState, storeState } from './stored-state.ts';
 export { digestSpecs, inServingSpecs, isSameTarget, targetOf } from './targets.ts';
 export { listGuardedChanges, quarantineUndone, rememberTakenBack } from './undone-changes.ts';

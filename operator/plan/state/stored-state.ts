@@ -5,53 +5,39 @@
  * - Without one, it is Returning until it has an `outcome`, and then Idle.
  */
 
-import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
+import {
+  INITIAL_CANDIDACY,
+  INITIAL_POLICY_RECORD,
+  INITIAL_PROGRESS,
+  INITIAL_ROLLOUT_RECORD,
+} from '../../../lib/model/progress.ts';
 import { phaseOf } from '../../../lib/model/reasons.ts';
 import type { Progress } from '../../../lib/model/situation.ts';
 import {
   type ActiveStage,
   bakingSince,
-  type Candidacy,
   isActive,
+  pickFields,
   type Rollout,
-  recordIn,
   type State,
 } from './rollout.ts';
 
 export function loadState(progress: Progress): State {
-  const { stable, stableSpecs, stableSince: since, earlier, quarantined, repeats } = progress;
-  const { releases, takenBack, renewedAt, usedMarks, request, refusal, edits, reasons } = progress;
+  const { stable, stableSpecs, stableSince: since } = progress;
   return {
+    ...pickFields(INITIAL_POLICY_RECORD, progress),
     stable: stable === null ? null : { revision: stable, specs: stableSpecs ?? undefined, since },
-    earlier,
-    quarantined,
-    repeats,
     rollout: loadRollout(progress),
-    releases,
-    takenBack,
-    backlog: progress.backlog,
-    podFailures: progress.podFailures,
-    gateFailures: progress.gateFailures,
-    signals: progress.signals,
-    renewedAt,
-    usedMarks,
-    request,
-    refusal,
-    edits,
-    reasons,
   };
 }
 
-/**
- * `Left` is loaded as `Idle`, because `completeLeave` checks again in each reconcile whether the
- * policy has left all its pods.
- */
 function loadRollout(progress: Progress): Rollout {
   const { rollout: number, stable, candidate, outcome } = progress;
-  const record = { number, ...recordIn(progress) };
+  const record = { number, ...pickFields(INITIAL_ROLLOUT_RECORD, progress) };
   if (candidate !== null) {
     const target = { revision: candidate, specs: progress.candidateSpecs ?? undefined };
-    return { ...record, candidate: target, ...candidacyIn(progress), ...loadStage(progress) };
+    const candidacy = pickFields(INITIAL_CANDIDACY, progress);
+    return { ...record, candidate: target, ...candidacy, ...loadStage(progress) };
   }
   const hasHadRollout = number > 0;
   const isReturning = stable !== null && hasHadRollout && outcome === null;
@@ -68,7 +54,7 @@ export function storeState({ stable, rollout, ...unchanged }: State): Progress {
     ...INITIAL_PROGRESS,
     ...unchanged,
     rollout: rollout.number,
-    ...recordIn(rollout),
+    ...pickFields(INITIAL_ROLLOUT_RECORD, rollout),
     ...storeStage(rollout),
     stable: stable?.revision ?? null,
     stableSpecs: stable?.specs ?? null,
@@ -80,31 +66,11 @@ export function storeState({ stable, rollout, ...unchanged }: State): Progress {
 function storeStage(rollout: Rollout): Partial<Progress> {
   // The defaults already mean Returning: no candidate, and no outcome.
   if (rollout.kind === 'Returning') return {};
-  if (!isActive(rollout)) return { outcome: rollout.outcome, hasLeft: rollout.kind === 'Left' };
+  if (!isActive(rollout)) return { outcome: rollout.outcome };
   return {
-    ...candidacyIn(rollout),
+    ...pickFields(INITIAL_CANDIDACY, rollout),
     candidate: rollout.candidate.revision,
     candidateSpecs: rollout.candidate.specs ?? null,
     bakeStartedAt: bakingSince(rollout),
-  };
-}
-
-/** Picks the fields that only an active rollout has, and that `Progress` stores unchanged. */
-export function candidacyIn(from: Omit<Candidacy, 'candidate'>): Omit<Candidacy, 'candidate'> {
-  const { undone, pace, progressedAt, failed, forgiven } = from;
-  const { canaries, unhealthy, isCure, isUrgent, skippedGates, isAtZero, noRoom } = from;
-  return {
-    undone,
-    pace,
-    progressedAt,
-    failed,
-    forgiven,
-    canaries,
-    unhealthy,
-    isCure,
-    isUrgent,
-    skippedGates,
-    isAtZero,
-    noRoom,
   };
 }

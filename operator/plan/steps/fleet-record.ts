@@ -161,7 +161,10 @@ function hasJustBegun({ rollout, situation }: View): boolean {
 }
 
 function hasJustAcceptedRequest({ state, situation }: View): boolean {
-  return state.request !== null && state.request !== situation.progress?.request;
+  const { lastAnswer } = state;
+  return (
+    lastAnswer?.refused === null && lastAnswer.reload !== situation.progress?.lastAnswer?.reload
+  );
 }
 
 /** The content of the sources that the fleet lists. */

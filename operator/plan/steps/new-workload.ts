@@ -35,9 +35,8 @@ export function adoptForNewWorkload(view: View): State | null {
     stable: { revision, specs: newWorkload.specs, since: now },
     quarantined: state.quarantined.filter((entry) => entry.revision !== revision),
     rollout: endAs({ ...fresh.rollout, number: rollout.number }, { kind: 'Idle', outcome }),
-    // The last accepted and refused requests and the used urgent marks stay, so none applies twice.
-    request: state.request,
-    refusal: state.refusal,
+    // The last answer and the used urgent marks stay, so that no request or mark applies twice.
+    lastAnswer: state.lastAnswer,
     usedMarks: withMarksUsed(view).usedMarks,
     reasons: [{ reason: 'Adopted', revision }],
   };

@@ -63,7 +63,7 @@ import { followsHandleAt } from './follow-handle.ts';
 import { followTarget, interruptsRollbackAt } from './follow-target.ts';
 import { adoptForNewWorkload } from './new-workload.ts';
 import { observeEdits } from './observe-edits.ts';
-import { recordRefusal, takeRequest } from './requests.ts';
+import { takeRequest } from './requests.ts';
 import { completeLeave } from './restarts.ts';
 import { resumeAfterOff } from './resume-after-off.ts';
 import { succeed } from './succeed.ts';
@@ -84,13 +84,13 @@ export function plan(situation: Situation): Plan {
   // The step changes the state. All that follows reads `view`, which has the state after the step.
   const before = createView(situation, loadState(recorded));
   const { state: advanced, wakeAt, answer } = advance(before);
-  const state = trackBacklog(before, markWithdrawn(before, recordSignals(before, advanced)));
+  const answered = { ...advanced, lastAnswer: answer ?? advanced.lastAnswer };
+  const state = trackBacklog(before, markWithdrawn(before, recordSignals(before, answered)));
   const view = withState(before, state);
 
   const assignments = assignRevisions(view);
   const gates = view.rollout.kind === 'Baking' ? judgeGates(view) : [];
-  const refusal = recordRefusal(state.refusal, answer);
-  const progress = storeState({ ...state, refusal, reasons: deriveReasons(view) });
+  const progress = storeState({ ...state, reasons: deriveReasons(view) });
   const { wakeAt: exemptionsAt, ...exempted } = planExemptions(situation, progress);
   const timers = [
     exemptionsAt,
@@ -150,7 +150,7 @@ function advance(view: View): StepResult & Pick<Plan, 'answer'> {
 
   // A change of the sources or of a template may start or supersede a rollout.
   const next = followTarget(view);
-  // A new rollout forgets the accepted request, so it waits until the answer is written.
+  // The answer to an accepted request names its rollout, so the next rollout waits for that answer.
   const isRequestAccepted = answer !== null && answer.refused === null;
   const mustAnswerFirst = isRequestAccepted && next?.rollout.number !== rollout.number;
   if (next !== null && !mustAnswerFirst) return { state: next, wakeAt: now, answer };

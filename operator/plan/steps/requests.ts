@@ -41,12 +41,13 @@ export function takeRequest(view: View): RequestResult {
   const [request] = requests;
   if (request === undefined) return NO_ANSWER;
   const { reload: requestId, kind } = request;
-  const accepted = { reload: requestId, refused: null };
-  const refuse = (why: string) => ({ state: null, answer: { reload: requestId, refused: why } });
+  const refuse = (why: string) => ({
+    state: null,
+    answer: { reload: requestId, refused: cut(why, MESSAGE_MAX) },
+  });
 
   // An earlier reconcile may have recorded its decision, and ended before it wrote the answer.
-  if (state.request === requestId) return { state: null, answer: accepted };
-  if (state.refusal?.reload === requestId) return refuse(state.refusal.refused);
+  if (state.lastAnswer?.reload === requestId) return { state: null, answer: state.lastAnswer };
 
   const isUndo = kind === 'goTo';
   if (isUndo && isRollbackOvertaken(view))
@@ -57,13 +58,7 @@ export function takeRequest(view: View): RequestResult {
   const why = whyRefused(view, request);
   if (why !== null) return refuse(why);
   const next = isUndo ? undoTo(view, request) : retry(view, request);
-  return { state: { ...next, request: requestId }, answer: accepted };
-}
-
-/** The value of `state.refusal` after this answer. */
-export function recordRefusal(last: State['refusal'], answer: Plan['answer']): State['refusal'] {
-  if (answer === null || answer.refused === null) return last;
-  return { reload: answer.reload, refused: cut(answer.refused, MESSAGE_MAX) };
+  return { state: next, answer: { reload: requestId, refused: null } };
 }
 
 /**

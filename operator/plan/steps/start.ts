@@ -8,7 +8,7 @@
  * template, and `kubectl reload undo` takes none. causes.ts has that rule for each cause.
  */
 
-import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
+import { INITIAL_CANDIDACY, INITIAL_ROLLOUT_RECORD } from '../../../lib/model/progress.ts';
 import type { NoWaves, Revision, StartCause } from '../../../lib/model/situation.ts';
 import { holdBeforeStart } from '../holds/index.ts';
 import { findAnotherTry, hasOtherTemplate } from '../judge/index.ts';
@@ -25,7 +25,6 @@ import {
 } from '../releases/index.ts';
 import {
   type ActiveRollout,
-  candidacyIn,
   causeOf,
   findFailure,
   isActive,
@@ -62,7 +61,6 @@ export function startRollout(view: View, state: State, start: Start): State {
     releases: recordOpened(state, rollout, taken),
     renewedAt: beginsRenewalInterval(view, start) ? view.now : state.renewedAt,
     gateFailures: [],
-    request: null,
   };
 
   // The pods have other roles in the new rollout, so the first wave needs a new snapshot.
@@ -98,7 +96,8 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
   const { revision, startedBy, undone = null } = start;
   return {
     // The defaults: nothing has failed, and no pod has the candidate yet.
-    ...candidacyIn(INITIAL_PROGRESS),
+    ...INITIAL_ROLLOUT_RECORD,
+    ...INITIAL_CANDIDACY,
     kind: 'Pending',
     // The count continues if the policy was recreated. Otherwise the Reload's name would be taken,
     // and sidecars would reject attempts as duplicates.
@@ -108,10 +107,6 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
     startedBy,
     startedAt: view.now,
     noWaves: whyNoWaves(view, start, heldBack),
-    wave: 0,
-    waves: [],
-    actions: [],
-    stillFailing: [],
     unhealthy: findUnhealthy(view),
     // An urgent edit stays urgent if it begins again with a new template.
     isUrgent: isActive(view.rollout) && view.rollout.isUrgent && view.candidate === revision,

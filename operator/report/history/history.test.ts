@@ -334,10 +334,11 @@ test('the conditions of a finished record say whether it succeeded', async () =>
   }
 });
 
+const lastAnswer = { reload: UNDO, refused: null };
 /** A reconcile is recorded in status before any of its writes: the next leader sees `after`. */
 const STORIES: readonly (readonly [string, Progress, Progress])[] = [
-  ['a request supersedes a rollout', { ...rolling, rollout: 2 }, { ...rolling, request: UNDO }],
-  ['a requested rollout ends', { ...rolling, request: UNDO }, { ...done, request: UNDO }],
+  ['a request supersedes a rollout', { ...rolling, rollout: 2 }, { ...rolling, lastAnswer }],
+  ['a requested rollout ends', { ...rolling, lastAnswer }, { ...done, lastAnswer }],
   ['an action is acknowledged', rolling, { ...rolling, actions: [acknowledged('pause')] }],
 ];
 for (const [what, before, after] of STORIES) {

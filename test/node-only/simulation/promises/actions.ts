@@ -99,13 +99,15 @@ const EFFECTS = [
   'forgiven',
   'progressedAt',
   'undone',
-  'request',
 ] as const;
 
 function changedFields(before: ReloadPolicyStatus, after: ReloadPolicyStatus): readonly string[] {
   const changed: string[] = EFFECTS.filter(
     (field) => !isDeepStrictEqual(progressOf(before)?.[field], progressOf(after)?.[field]),
   );
+  const answer = rememberedIn(after).lastAnswer;
+  if (answer?.refused === null && answer.reload !== rememberedIn(before).lastAnswer?.reload)
+    changed.push('request');
   const quarantined = ({ quarantined: list = [] }: ReloadPolicyStatus) =>
     list.map(({ revision }) => revision).join();
   return quarantined(before) === quarantined(after) ? changed : [...changed, 'quarantined'];

@@ -140,6 +140,12 @@ export function isRollingBack(
   return candidateRevision === undefined && running.at >= (rememberedIn(status).stableSince ?? 0);
 }
 
+/** Whether a person's request has begun the last rollout. */
+export function isRequested(status: ReloadPolicyStatus): boolean {
+  const cause = rememberedIn(status).startedBy?.kind;
+  return cause === 'Retry' || cause === 'Undo';
+}
+
 /** Whether the last rollout is being rolled back, or has been. */
 export function isGoingBack({
   candidateRevision,

@@ -2,7 +2,7 @@ import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.t
 import { windowOf } from '../../../../lib/policy/planned-policy.ts';
 import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 import type { Observed } from '../observed.ts';
-import { accepted, frameOf } from './facts.ts';
+import { accepted, frameOf, isRequested } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
@@ -68,8 +68,8 @@ export function findHold(
     return 'it failed, and waits for a person';
   if (isCandidate && isGone) return 'its source is gone';
   const windows = windowOf(policy.spec.windows, at);
-  const { request, startedBy } = rememberedIn(status);
+  const { startedBy } = rememberedIn(status);
   const isAnotherTry = startedBy?.kind === 'SecondTry' || startedBy?.kind === 'Rescue';
-  const needsNoWindow = isCandidate && (request !== null || isAnotherTry);
+  const needsNoWindow = isCandidate && (isRequested(status) || isAnotherTry);
   return !('mistake' in windows) && !windows.open && !needsNoWindow ? 'no window is open' : null;
 }

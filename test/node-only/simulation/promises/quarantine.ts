@@ -40,9 +40,10 @@ export function quarantineLasts(judge: Judge): Partial<Hooks> {
       const removed = (before.quarantined ?? []).filter(
         ({ revision }) => !hasRevision(after.quarantined, revision),
       );
-      const retried = observed.requests.find(
-        (request) => requestName(request) === rememberedIn(after).request,
-      );
+      const { lastAnswer } = rememberedIn(after);
+      const isNewAnswer = lastAnswer?.reload !== rememberedIn(before).lastAnswer?.reload;
+      const accepted = isNewAnswer && lastAnswer?.refused === null ? lastAnswer.reload : null;
+      const retried = observed.requests.find((request) => requestName(request) === accepted);
       const isOldHandle = (handle: string) =>
         observed.policy !== null && handle !== toPlannerPolicy(observed.policy.spec).handleDigest;
       const lifted = removed.filter(

@@ -2,6 +2,7 @@ import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 import { readAnswer } from '../../../../lib/policy/request-answer.ts';
 import { isOpen, requestName } from '../../../../operator/observe/policies/actions-and-requests.ts';
 import { policyIn, sourceText } from '../api.ts';
+import { isRequested } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
@@ -14,8 +15,8 @@ export function requestsAreAnswered({ context: contextOf, check }: Judge): Parti
   return {
     onRequestCreated: (request) => void created.add(requestName(request)),
     onStatusWritten: (_, { status: before = {} }, { status: after = {} }) => {
-      const { request } = rememberedIn(after);
-      if (request === null || after.rollout === before.rollout) return;
+      if (!isRequested(after) || after.rollout === before.rollout) return;
+      const request = rememberedIn(after).lastAnswer?.reload ?? 'no request';
       check(
         'a request begins at most one rollout',
         !begun.has(request),

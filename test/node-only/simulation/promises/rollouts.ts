@@ -1,5 +1,6 @@
 import { millis } from '../../../../crds/duration.ts';
 import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
+import { isRequested } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
@@ -57,9 +58,7 @@ export function rolloutsAreCounted({
           Math.max(0, sinceMs) < millis(observed.policy?.spec.trigger.minInterval ?? '0s');
         check(
           'rollouts begin minInterval apart, except for requests and rollbacks',
-          !isWithinMinInterval ||
-            rememberedIn(after).request !== null ||
-            rememberedIn(after).noWaves === 'GoingBack',
+          !isWithinMinInterval || isRequested(after) || rememberedIn(after).noWaves === 'GoingBack',
           () => `after ${sinceMs} ms`,
         );
         return;
