@@ -44,7 +44,7 @@ export function renewalRetryAt(view: View): Millis | null {
   const { source, stable } = view;
   const failure = findFailure(view, liveRevision(source));
   if (!isRenewal(view) || failure === undefined || isByPerson(failure.reason)) return null;
-  const isStableBroken = isStableDown(view) || hasExpiredCertificate(view, stable);
+  const isStableBroken = areReplacedPodsDown(view) || hasExpiredCertificate(view, stable);
   return isStableBroken ? failure.at + RENEWAL_RETRY_MS : null;
 }
 
@@ -59,7 +59,12 @@ function mayRescue(view: View, { revision, reason, isFinal }: Quarantined): bool
   // A failure `isFinal` if it ended a second try or a rescue.
   if (wasLastRolloutRescue || isFinal) return false;
   const isContentAlone = revision !== stable && waitingReleases(view).length === 0;
-  return isContentAlone && isHealthFailure(reason) && isStableDown(view);
+  return isContentAlone && isHealthFailure(reason) && areReplacedPodsDown(view);
+}
+
+/** Pods that reload get refused content again only if a person asks for that. */
+function areReplacedPodsDown(view: View): boolean {
+  return view.replacesPods && isStableDown(view);
 }
 
 /**
