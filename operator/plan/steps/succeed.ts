@@ -1,7 +1,7 @@
 /** Active → Idle: the candidate becomes stable. */
 
 import { sayChecked } from '../judge/index.ts';
-import { hasRenewedSource, recordsOfRollout, unpassedReleases } from '../releases/index.ts';
+import { hasRenewedSource, unpassedReleases } from '../releases/index.ts';
 import {
   type ActiveView,
   causeOf,
@@ -24,7 +24,9 @@ export function succeed(view: ActiveView): State {
     quarantined: quarantineAfterSuccess(view),
     repeats: state.repeats.filter((it) => !isSameTarget(it, rollout.candidate)),
     rollout: endAs(rollout, { kind: 'Idle', outcome: 'Succeeded' }),
-    releases: markReleasesPassed(view),
+    releases: state.releases.map((it) =>
+      it.rollout === rollout.number ? { ...it, isPassed: true } : it,
+    ),
     reasons: [{ reason: 'Succeeded', revision: candidate, text: sayChecked(view) }],
   });
 }
@@ -38,24 +40,11 @@ function quarantineAfterSuccess({ state, candidate, stable }: ActiveView): State
   return state.quarantined.filter(({ revision }) => revision !== stable);
 }
 
-function markReleasesPassed({ state, rollout, candidate }: ActiveView): State['releases'] {
-  // A record keeps the sources' revision, so that a later edit can be recognized. After an undo,
-  // the sources still have the revision that was undone.
-  const revision = rollout.undone ?? candidate;
-  return state.releases.map((record) =>
-    record.rollout === rollout.number ? { ...record, revision, isPassed: true } : record,
-  );
-}
-
 function historyAfterSuccess(view: ActiveView): State['earlier'] {
   const { rollout, candidate } = view;
   // After a renewal, the credentials of earlier targets may no longer work. The history is cleared,
   // so that going back to one of them needs waves.
   if (causeOf(rollout).renews || hasRenewedSource(view.source)) return [];
   if (rollout.noWaves === 'GoingBack') return historyAfterReturn(view, candidate);
-  // The stage `open` would miss a workload that has its next template already: its release is
-  // `waiting`. So the releases of this rollout are found by their workloads.
-  const owners = recordsOfRollout(view).map(({ owner }) => owner);
-  const moved = unpassedReleases(view).filter(({ owner }) => owners.includes(owner.name));
-  return historyAfterAdvance(view, candidate, moved);
+  return historyAfterAdvance(view, candidate, unpassedReleases(view));
 }
