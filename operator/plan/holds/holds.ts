@@ -47,11 +47,10 @@ import { finishesFirst, hasWorkloadMovedOn, newerRevision } from './next-revisio
 import {
   hasPodToProtect,
   holdByEditRate,
-  holdByInterval,
   holdByOtherPolicy,
+  holdByPacing,
   holdByRefusedCandidate,
   holdForPair,
-  holdOfRenewal,
 } from './pacing.ts';
 import { holdByPausedWorkload, holdStartByPausedWorkload } from './paused-workloads.ts';
 
@@ -110,11 +109,10 @@ export function holdBeforeStart(snapshot: Snapshot): Hold | null {
       holdStartByFleet(snapshot),
     ) ??
     holdStartByArgo(snapshot, cause) ??
-    holdByEditRate(snapshot);
+    holdByPacing(snapshot);
   if (hold !== null) return hold;
-  // A renewal has its own limit. An edit waits for `minInterval`, and for its turn among policies.
-  if (cause.renews) return holdOfRenewal(snapshot) ?? holdStartByFleet(snapshot);
-  return holdByInterval(snapshot) ?? holdByOthers(snapshot);
+  // A renewal takes no turns with other policies.
+  return cause.renews ? holdStartByFleet(snapshot) : holdByOthers(snapshot);
 }
 
 /** The fleet comes last, so that a policy queues only if it is ready to begin. */

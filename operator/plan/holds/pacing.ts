@@ -1,7 +1,7 @@
 /**
  * The holds that space rollouts out: a new revision waits for further edits, for its template, for
  * an interval, or for another policy. Each returns null if it does not apply. holds.ts has their
- * order. We cannot hold a template of Argo Rollouts, so its edit is not spaced out either.
+ * order.
  */
 
 import type { Millis } from '../../../lib/model/situation.ts';
@@ -12,6 +12,7 @@ import {
   awaitsTemplateUntil,
   hasUnpassedRelease,
   isEditOfArgoRelease,
+  isRenewal,
   isScaledToZero,
   nextRenewalAt,
   waitingReleases,
@@ -38,9 +39,16 @@ const CLAIM_POLL_MS: Millis = 3_000;
 /** The watch reports the other policy's result. This poll only finds a turn that has expired. */
 const TURN_POLL_MS: Millis = 30_000;
 
+/** The wait before the sources' revision may begin its rollout. */
+export function holdByPacing(snapshot: Snapshot): Hold | null {
+  // We cannot hold a template of Argo Rollouts, so its edit is not spaced out either.
+  if (isEditOfArgoRelease(snapshot)) return holdForPair(snapshot);
+  const holdBySpacing = isRenewal(snapshot) ? holdOfRenewal : holdByInterval;
+  return holdByEditRate(snapshot) ?? holdBySpacing(snapshot);
+}
+
 /** Slows down a burst of edits, or a writer in a loop. */
 export function holdByEditRate(snapshot: Snapshot): Hold | null {
-  if (isEditOfArgoRelease(snapshot)) return holdForPair(snapshot);
   return holdByYoungRollout(snapshot) ?? holdForPair(snapshot) ?? holdForQuiet(snapshot);
 }
 
@@ -66,7 +74,7 @@ function holdByYoungRollout(snapshot: Snapshot): Hold | null {
 function holdForQuiet(snapshot: Snapshot): Hold | null {
   const { policy, edited, now } = snapshot;
   const { quietMs, maxWaitMs } = policy.trigger;
-  if (edited === null || quietMs <= 0 || isNextStart(snapshot)) return null;
+  if (edited === null || isNextStart(snapshot)) return null;
   const until = Math.min(edited.last + quietMs, edited.first + maxWaitMs);
   return now < until ? holdUntil({ reason: 'AwaitingQuiet' }, until) : null;
 }
@@ -84,9 +92,7 @@ export function holdForPair(snapshot: Snapshot): Hold | null {
   return holdUntil({ reason: 'AwaitingEdit' }, Math.max(...deadlines));
 }
 
-export function holdByInterval(snapshot: Snapshot): Hold | null {
-  if (isEditOfArgoRelease(snapshot)) return null;
-  const { policy, now, rollout } = snapshot;
+function holdByInterval({ policy, now, rollout }: Snapshot): Hold | null {
   const { minIntervalMs } = policy.trigger;
   if (minIntervalMs === 0 || rollout.startedAt === null) return null;
   const next = rollout.startedAt + minIntervalMs;
@@ -94,7 +100,7 @@ export function holdByInterval(snapshot: Snapshot): Hold | null {
 }
 
 /** A renewal waits for an edit that is rolling out, and for `trigger.renewalInterval`. */
-export function holdOfRenewal(snapshot: Snapshot): Hold | null {
+function holdOfRenewal(snapshot: Snapshot): Hold | null {
   if (waitsForEdit(snapshot)) return holdIndefinitely({ reason: 'RenewalComesAfter' });
   const at = nextRenewalAt(snapshot);
   if (at === null || snapshot.now >= at) return null;
@@ -108,13 +114,11 @@ export function holdByOtherPolicy(snapshot: Snapshot): Hold | null {
   const names = [turn.policy];
   const pollAt = now + (turn.kind === 'claimed' ? CLAIM_POLL_MS : TURN_POLL_MS);
   if (turn.kind === 'refused') return holdUntil({ reason: 'RefusedElsewhere', names }, pollAt);
+  // A pod that we must not restart may be restarted by a person meanwhile, and would miss the edit.
+  // A new template comes from a pipeline, which has one timeout for all its workloads.
+  const isPressing = harm !== undefined || hasUnpassedRelease(snapshot);
   // A policy without pods can prove nothing, so it always goes last.
-  if (isScaledToZero(snapshot)) return holdUntil({ reason: 'AwaitingTurn', names }, pollAt);
-  // A policy whose pods we must not restart does not wait for its turn. A pod that a person
-  // restarts meanwhile would miss the edit, and may never reread its files.
-  if (harm !== undefined) return null;
-  // A new template does not wait either. Its pipeline has one timeout for all its workloads.
-  if (hasUnpassedRelease(snapshot)) return null;
+  if (isPressing && !isScaledToZero(snapshot)) return null;
   return holdUntil({ reason: 'AwaitingTurn', names }, pollAt);
 }
 
@@ -124,9 +128,8 @@ export function holdByOtherPolicy(snapshot: Snapshot): Hold | null {
  */
 export function holdByRefusedCandidate(snapshot: Snapshot): Hold | null {
   const { candidateRefusedBy, rollout, now } = snapshot;
-  if (candidateRefusedBy === undefined || !isActive(rollout)) return null;
+  if (candidateRefusedBy === undefined || !hasPodToProtect(snapshot)) return null;
   if (!currentCause(rollout).isNewChange || rollout.noWaves !== null) return null;
-  if (!hasPodToProtect(snapshot)) return null;
   return holdUntil({ reason: 'RefusedElsewhere', names: [candidateRefusedBy] }, now + TURN_POLL_MS);
 }
 
