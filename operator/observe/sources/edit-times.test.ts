@@ -46,7 +46,12 @@ for (const [revision, why] of [
 
 test('an edit back to the candidate is remembered for five seconds, and its first edit is not', () => {
   const back = burstAfter('a', 'r2');
-  assert.deepEqual(burstOf(back, 'r2', progress, 5_000), { revision: 'r2', first: 1, last: 1 });
+  assert.deepEqual(burstOf(back, 'r2', progress, 5_000), {
+    revision: 'r2',
+    first: 1,
+    last: 1,
+    isWithdrawn: true,
+  });
   assert.equal(burstOf(back, 'r2', progress, 5_001), null);
   assert.equal(burstOf(back, 'r2', { ...progress, startedAt: 1 }, 2), null);
 });

@@ -8,7 +8,7 @@ import type { Millis, Progress, Revision, Situation } from '../../../lib/model/s
  */
 export type Burst = NonNullable<Situation['edited']> & {
   readonly revision: Revision;
-  /** The sources have gone back to stable before their edit could begin. */
+  /** The sources have gone back to the candidate or to stable before their edit could begin. */
   readonly isWithdrawn?: true;
 };
 
@@ -22,10 +22,8 @@ export function burstOf(
   progress: Progress | null,
   now: Millis,
 ): Burst | null {
-  if (needsNoRollout(revision, progress))
-    return progress?.candidate === null && revision === progress.stable
-      ? returnToStable(before, revision, now)
-      : returnToCandidate(before, revision, progress, now);
+  if (progress !== null && needsNoRollout(revision, progress))
+    return before && followReturn(before, revision, progress, now);
   if (before === null || before.isWithdrawn) return { revision, first: now, last: now };
   return before.revision === revision ? before : { ...before, revision, last: now };
 }
@@ -33,33 +31,25 @@ export function burstOf(
 /** If an edit is applied together with a pod template, the template arrives within this time. */
 const TEMPLATE_LAG_MS: Millis = 5_000;
 
-/** The time is kept briefly, because a template that waited with the edit may go back, too. */
-function returnToStable(before: Burst | null, revision: Revision, now: Millis): Burst | null {
-  if (before === null) return null;
-  if (before.revision !== revision) return { revision, first: now, last: now, isWithdrawn: true };
-  return before.isWithdrawn && now < before.last + TEMPLATE_LAG_MS ? before : null;
-}
-
 /**
- * Handles sources that were edited during a rollout, and then edited back to the candidate. That
- * needs no new rollout, but the time of the edit is kept briefly. If an old pod template returns at
- * about the same time, the planner can tell that the two were applied together, as one revert.
+ * Handles sources that were edited, and then edited back. That needs no new rollout, but the time
+ * of the edit is kept briefly. If an old pod template returns at about the same time, the planner
+ * can tell that the two were applied together, as one revert.
  */
-function returnToCandidate(
-  before: Burst | null,
+function followReturn(
+  before: Burst,
   revision: Revision,
-  progress: Progress | null,
+  progress: Progress,
   now: Millis,
 ): Burst | null {
-  if (before === null || revision !== progress?.candidate) return null;
-  if (before.revision !== revision) return { revision, first: now, last: now };
-  const cameDuringRollout = before.last > (progress.startedAt ?? 0);
-  return cameDuringRollout && now < before.last + TEMPLATE_LAG_MS ? before : null;
+  if (revision !== (progress.candidate ?? progress.stable)) return null;
+  if (before.revision !== revision) return { revision, first: now, last: now, isWithdrawn: true };
+  const isCurrent = before.last > (progress.startedAt ?? 0) && now < before.last + TEMPLATE_LAG_MS;
+  return before.isWithdrawn && isCurrent ? before : null;
 }
 
 /** The revision is stable, rolling out, undone, or in quarantine. */
-function needsNoRollout(revision: Revision, progress: Progress | null): boolean {
-  if (progress === null) return false;
+function needsNoRollout(revision: Revision, progress: Progress): boolean {
   const { stable, candidate, undone, quarantined, releases } = progress;
   // A pod template that has not passed gets another try with any different content.
   const retriesTemplate = releases.some((it) => !it.isPassed && it.revision !== revision);
