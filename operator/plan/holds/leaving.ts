@@ -7,7 +7,6 @@
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Progress, Revision } from '../../../lib/model/situation.ts';
-import { causeOf } from '../state/index.ts';
 
 export type LeaveFacts = {
   readonly progress: Progress | null;
@@ -31,7 +30,7 @@ export function mayLeaveNow(facts: LeaveFacts): boolean {
 /** The sources have the stable revision, and no rollout is active except the one that leaves. */
 function isLiveStable({ progress, live }: LeaveFacts): boolean {
   if (live === null || progress?.stable !== live) return false;
-  return progress.candidate === null || causeOf(progress).restart?.leaves === true;
+  return progress.candidate === null || progress.startedBy?.kind === 'Leave';
 }
 
 /** The sources' content has failed preflight or a rollout, awaits preflight, or cannot be read. */

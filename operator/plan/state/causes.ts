@@ -37,12 +37,10 @@ export type Cause = {
  * Pods are replaced although the target stays the same. It waits for a window, and cannot roll
  * back: after a failure, the rollout waits until the pods recover.
  */
-export type Restart = {
+type Restart = {
   readonly isWanted: (snapshot: Snapshot) => boolean;
   /** Whether the pod has yet to be replaced. */
   readonly isBehind: (pod: TargetPod, stable: Revision | null) => boolean;
-  /** The new pods are unmanaged. Such a restart ends any other rollout, instead of waiting. */
-  readonly leaves: boolean;
   /** The status shows this reason during the restart. */
   readonly reason: Reason;
 };
@@ -95,7 +93,6 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
     restart: {
       isWanted: ({ isLeaving = false }) => isLeaving,
       isBehind: ({ managed }) => managed,
-      leaves: true,
       reason: { reason: 'Leaving' },
     },
   },
@@ -110,7 +107,6 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
       // `mayBeOlder`: the pod reads a live object, and started before its last edit.
       isBehind: ({ managed, pin }) =>
         managed && (pin?.isPinned === false || pin?.mayBeOlder === true),
-      leaves: false,
       reason: { reason: 'Pinning' },
     },
   },
@@ -122,7 +118,6 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
       isWanted: ({ harm, isLeaving = false, pods }) =>
         harm === undefined && !isLeaving && !areAllUnmanaged(pods),
       isBehind: ({ managed, pin }) => managed && pin?.needsUnpin === true,
-      leaves: false,
       reason: { reason: 'Unpinning' },
     },
   },
@@ -139,7 +134,6 @@ export const CAUSES: Readonly<Record<StartCause['kind'], Cause>> = {
         return isDue && harm === undefined && !areAllUnmanaged(pods);
       },
       isBehind: mayLackStable,
-      leaves: false,
       reason: { reason: 'CatchingUp' },
     },
   },

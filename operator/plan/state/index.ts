@@ -14,7 +14,6 @@ export {
   currentCause,
   currentRestart,
   isChangingTarget,
-  type Restart,
 } from './causes.ts';
 export {
   historyAfterAdvance,

@@ -144,8 +144,7 @@ function hasOrExpectsPods({ rollout }: Facts, { templates, stuck }: Owner): bool
 
 /** The rollout changes a source that the pod reads, or it is a restart that concerns the pod. */
 function isAffected({ rollout, candidate, stable }: Facts, pod: TargetPod): boolean {
-  const restart = currentRestart(rollout);
-  if (restart !== null) return restart.leaves || pod.managed;
+  if (currentRestart(rollout) !== null) return pod.managed || rollout.startedBy?.kind === 'Leave';
   const readsSameInBoth = isPinnedTo(pod, candidate) && isPinnedTo(pod, stable);
   return !readsSameInBoth;
 }
