@@ -46,11 +46,6 @@ export const TWIN: readonly KnownFailure[] = [
     fault: 'A ConfigMap that two workloads of a policy rename one after the other gets no waves.',
   },
   {
-    name: 'bad-edit-after-template',
-    breaks: ['wedge'],
-    fault: 'An only pod starts just after its twin, and reads a bad edit that came in between.',
-  },
-  {
     name: 'two-restarts-in-quota',
     breaks: ['wedge'],
     fault:

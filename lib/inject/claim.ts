@@ -67,8 +67,11 @@ export function boundingPolicy(
   const policy = selecting.find(mayReplacePods) ?? selecting[0];
   if (policy === undefined || !hasOptedIn(labels, isLabelled)) return null;
   const { spec, status } = policy;
-  // `WithConfig` holds only templates that come with a config edit. This policy rolls out no edits.
-  if (spec.releases === 'WithConfig' && readsLive(policy)) return null;
+  // No edit can come with this template. A pod that we delay could start on a later edit, and we
+  // may not replace that pod.
+  const { harm, holds = [] } = status?.memory ?? {};
+  const isHoldHarmful = readsLive(policy) && harm !== undefined && holds.length === 0;
+  if (isHoldHarmful && spec.releases !== 'All') return null;
   const isTurnedOff = spec.releases === 'None' || spec.mode === 'Leave';
   const hasStable = status?.stableRevision !== undefined;
   const hasConflict = hasReason(policy, 'PolicyConflict');

@@ -312,6 +312,25 @@ for (const [sets, change, unbound, why] of [
     assert.deepEqual(cluster.unbound, unbound);
   });
 
+const LIVE_ONLY_POD = { readsLive: true, harm: 'OnlyPodStops' };
+
+for (const [memory, releases, isHeld, why] of [
+  [LIVE_ONLY_POD, undefined, false, 'an only pod could start late, on a later edit that stays'],
+  [LIVE_ONLY_POD, 'WithConfig', false, 'the default has the same effect if it is written out'],
+  [LIVE_ONLY_POD, 'All', true, 'the policy asks for that'],
+  [{ ...LIVE_ONLY_POD, holds: [{}] }, undefined, true, 'an earlier release is still held'],
+  [{ readsLive: true }, undefined, true, 'a change of env has waves if pods can be replaced'],
+] as const)
+  test(`a template that reads its config live is ${isHeld ? '' : 'not '}held: ${why}`, async (t) => {
+    const { cluster, review } = aWebhook(t);
+    const status = { ...POLICY.status, memory };
+    Object.assign(cluster, {
+      policies: [{ ...POLICY, spec: { ...POLICY.spec, releases }, status }],
+    });
+    const { patch } = await review('replicasets', aSet('2 1'), null);
+    assert.equal(patch !== undefined, isHeld);
+  });
+
 test('without a leader, the eviction of all pods does not release a refused template', async (t) => {
   const { cluster, review, wait } = aWebhook(t, REFUSED);
   Object.assign(cluster, { leader: 'away', isDrained: true });

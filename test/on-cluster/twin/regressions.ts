@@ -279,8 +279,8 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=DaemonSet replicas=4 : bad-release+image rest operator=0 3 scale=1 30 operator=2 revert',
   },
-  // An only pod that reads its ConfigMap directly starts one reconcile later than its twin: see
-  // known-failures.ts. The refusal stretches that moment. From seed 110364.
+  // An only pod that reads its ConfigMap directly starts as soon as its twin, so it misses the same
+  // edits. The refusal would stretch any hold. From seed 110364.
   'bad-edit-after-template': {
     story:
       'replicas=4 strategy=surge0 history=0 pdb=min1 : scale=1 8 pause 3 revert image 8 refuse=sets 2 resume 5 bad-edit allow 25 edit',
