@@ -36,11 +36,6 @@ export const TWIN: readonly KnownFailure[] = [
     fault: 'A DaemonSet without the label begins to roll while our delete of a pod is in flight.',
   },
   {
-    name: 'scale-up-without-leader',
-    breaks: ['capacity'],
-    fault: 'A Deployment without stable pods grows only after 30 s without a working leader.',
-  },
-  {
     name: 'rename-under-one-policy',
     breaks: ['blast', 'status'],
     fault: 'A ConfigMap that two workloads of a policy rename one after the other gets no waves.',

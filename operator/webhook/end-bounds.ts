@@ -11,14 +11,7 @@ import { boundingPolicy } from '../../lib/inject/claim.ts';
 import { type Kube, type KubeObject, pathIn } from '../../lib/kube/client.ts';
 import { controllerIn } from '../../lib/kube/pod-marks.ts';
 import { createQueue, type Queue, type Time } from '../../lib/kube/queue.ts';
-import {
-  BOUND_LABEL,
-  isFloor,
-  parseBound,
-  REPLICA_SETS,
-  removeBound,
-} from '../../lib/kube/replica-sets.ts';
-import type { Template } from '../../lib/kube/templates.ts';
+import { BOUND_LABEL, parseBound, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
 import { workloadId } from '../../lib/kube/workload-id.ts';
 import {
   findStoredHold,
@@ -28,7 +21,7 @@ import {
   type StoredHold,
 } from '../../lib/policy/stored-holds.ts';
 import type { Log } from '../../lib/process/process.ts';
-import { isAtZero, readOwner, readSets } from './read-owner.ts';
+import { blocksScaleUp, isAtZero, readOwner, readSets } from './read-owner.ts';
 import { type AskFailing, isReportedFailing, policyUidIn } from './slots/ask-slot.ts';
 
 type EndBoundsOptions = {
@@ -164,17 +157,6 @@ export function endBounds(options: EndBoundsOptions): Pick<Queue, 'stop'> {
   function warn(error: unknown): void {
     log.warn({ message: String(error) }, 'the bound of a ReplicaSet could not be removed yet');
   }
-}
-
-/**
- * Whether the caps keep a Deployment below its replicas. Its controller raises only the newest set
- * and those that have pods, so an empty stable set needs the leader.
- */
-function blocksScaleUp(sets: readonly Template[], wanted: number): boolean {
-  const canAnyGrow = sets.some(
-    ({ size = 0, bound }) => size > 0 && (bound === undefined || isFloor(bound)),
-  );
-  return !canAnyGrow && sets.reduce((sum, { size = 0 }) => sum + size, 0) < wanted;
 }
 
 /** A ReplicaSet has the labels of its pods. */

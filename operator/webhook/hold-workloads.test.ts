@@ -312,6 +312,21 @@ for (const [sets, change, unbound, why] of [
     assert.deepEqual(cluster.unbound, unbound);
   });
 
+for (const [sets, change, stored, why] of [
+  [ONLY_CANARY, MOVING, '2 4', 'a scale-up without stable pods is not delayed'],
+  [ONLY_CANARY, { ...MOVING, leader: false }, '2 1 candidate.1', 'a leader raises the stable set'],
+  [ONLY_CANARY, {}, '2 1 candidate.1', 'a template that failed or waits for a person stays held'],
+  [IN_WAVE, { ...MOVING, replicas: 9 }, '2 1 candidate.1', 'the stable set can take the new pods'],
+] as const)
+  test(`in the review of a scale-up, ${why}`, async (t) => {
+    const { cluster, review } = aWebhook(t, sets);
+    Object.assign(cluster, { leader: 'away' }, change);
+    const written = aSet('2 4 candidate.1');
+    const { patch } = await review('replicasets', written, aSet('2 1 candidate.1'));
+    const { newDocument } = jsonPatch.applyPatch(written, JSON.parse(atob(patch)));
+    assert.deepEqual(newDocument, aSet(stored));
+  });
+
 const LIVE_ONLY_POD = { readsLive: true, harm: 'OnlyPodStops' };
 
 for (const [memory, releases, isHeld, why] of [

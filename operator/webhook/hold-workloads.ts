@@ -24,7 +24,7 @@ import type { Bound } from '../../lib/model/situation.ts';
 import { findStoredHold, hasExpired, holdsTemplate } from '../../lib/policy/stored-holds.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import { buildResponse, patchOf, type ReviewReply } from './admission-review.ts';
-import { isAtZero, readOwner, readReplacingOwner } from './read-owner.ts';
+import { blocksScaleUp, isAtZero, readOwner, readReplacingOwner, readSets } from './read-owner.ts';
 import { type AskFailing, type AskHold, isReportedFailing } from './slots/ask-slot.ts';
 
 type HoldingOptions = {
@@ -194,21 +194,27 @@ function createSetBounder({ askFailing, policies, kube, now }: HoldingOptions) {
   /**
    * Whether to keep the set's bound when its controller asks for a size outside it. While the
    * policy is not reconciled, the bound is dropped between rollouts (the role `rest`), and if it
-   * would leave the Deployment without any pods.
+   * would leave the Deployment without any pods. A moving rollout must not block a scale-up either.
    */
   async function isEnforced(
     policy: ReloadPolicy,
     { size = 0, desired = 0, bound, owner }: Template & { readonly owner: WorkloadId },
     allowedSize: number,
   ): Promise<boolean> {
-    if (hasExpired(findStoredHold(policy, owner.key), now())) return false;
+    const hold = findStoredHold(policy, owner.key);
+    if (hasExpired(hold, now())) return false;
     if (bound?.role === 'rest') return await isReconciled(policy, owner);
-    // After a scale from zero, the controller writes only to the newest set.
-    const mayBlockAllPods = allowedSize <= 0 && size >= desired;
-    if (!mayBlockAllPods || (await isReconciled(policy, owner))) return true;
+    // If no other set has pods, the controller gives all replicas to this one.
+    const isCappedBelowAll = allowedSize < desired && size >= desired;
+    const isMoving = hold?.expiresAt != null;
+    const mayEnd = isCappedBelowAll && (isMoving || allowedSize <= 0);
+    if (!mayEnd || (await isReconciled(policy, owner))) return true;
     const deployment = await readOwner(kube, { namespace: policy.metadata.namespace, owner });
     if (deployment === 'gone') return false;
-    return deployment === 'unknown' || !(await isAtZero(kube, deployment, LIST_TIMEOUT_MS));
+    if (deployment === 'unknown') return true;
+    if (!isMoving) return !(await isAtZero(kube, deployment, LIST_TIMEOUT_MS));
+    const sets = await readSets(kube, deployment, LIST_TIMEOUT_MS);
+    return sets === 'unknown' || !blocksScaleUp(sets, deployment.wanted);
   }
 
   /**

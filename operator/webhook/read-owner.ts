@@ -3,7 +3,7 @@
  */
 
 import { type Kube, type KubeObject, pathIn, pathOf } from '../../lib/kube/client.ts';
-import { REPLICA_SETS } from '../../lib/kube/replica-sets.ts';
+import { isFloor, REPLICA_SETS } from '../../lib/kube/replica-sets.ts';
 import { matchesNode } from '../../lib/kube/selector.ts';
 import { digestTemplate } from '../../lib/kube/template-digests.ts';
 import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/templates.ts';
@@ -88,6 +88,17 @@ export async function isAtZero(
   if (deployment.hasPods) return false;
   const sets = await readSets(kube, deployment, timeoutMs);
   return sets !== 'unknown' && sets.every(({ size }) => size === 0);
+}
+
+/**
+ * Whether the caps keep a Deployment below its replicas. Its controller raises only the newest set
+ * and those that have pods, so an empty stable set needs the leader.
+ */
+export function blocksScaleUp(sets: readonly Template[], wanted: number): boolean {
+  const canAnyGrow = sets.some(
+    ({ size = 0, bound }) => size > 0 && (bound === undefined || isFloor(bound)),
+  );
+  return !canAnyGrow && sets.reduce((sum, { size = 0 }) => sum + size, 0) < wanted;
 }
 
 /**
