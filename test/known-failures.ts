@@ -36,11 +36,6 @@ export const TWIN: readonly KnownFailure[] = [
     fault: 'A DaemonSet without the label begins to roll while our delete of a pod is in flight.',
   },
   {
-    name: 'rename-under-one-policy',
-    breaks: ['blast', 'status'],
-    fault: 'A ConfigMap that two workloads of a policy rename one after the other gets no waves.',
-  },
-  {
     name: 'two-restarts-in-quota',
     breaks: ['wedge'],
     fault:

@@ -125,6 +125,32 @@ export function withTakenOverNames(
   return result;
 }
 
+/**
+ * A workload that renames `web-<old>` to `web-<new>` before the others splits a source off. Returns
+ * the origin of each such ConfigMap that no pod reads yet. The new source starts with its origin's
+ * stable content, so that the rename is an edit. A Secret does not: its old value may be revoked.
+ */
+export function findOrigins(
+  names: Names,
+  templates: readonly Template[],
+  hasPods: (template: Template) => boolean,
+): ReadonlyMap<string, string> {
+  const origins = new Map<string, string>();
+  for (const own of Map.groupBy(templates, ({ owner }) => owner?.key).values()) {
+    const [newest, ...older] = own.toSorted((a, b) => b.number - a.number);
+    const running = older.find(hasPods);
+    if (newest === undefined || running === undefined || hasPods(newest)) continue;
+    const isGoingBack = (newest.createdAt ?? 0) < (running.createdAt ?? 0);
+    if (isGoingBack) continue;
+    for (const { objects } of findLineages([newest, running], { byUsage: false })) {
+      const [object, predecessor = object] = objects;
+      const [source, origin] = [sourceFor(names, object), sourceFor(names, predecessor)];
+      if (source !== origin && source.startsWith('ConfigMap/')) origins.set(source, origin);
+    }
+  }
+  return origins;
+}
+
 function previousObjects(sources: readonly Source[], before: Names) {
   const names: Record<string, readonly string[]> = {};
   for (const { kind, name, object } of sources) {

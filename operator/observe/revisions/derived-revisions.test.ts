@@ -148,6 +148,16 @@ test('adding a source is an edit if a sidecar delivers the files', () =>
     null,
   ));
 
+test('a source that splits off is an edit of the content that its origin has', () => {
+  const split = 'web-g5h6f2m9t8';
+  const live = { web: '1', [split]: '2' };
+  const regrouped = regroup(aPolicy({ web: '1' }), readingOf(live), [aRevision({ web: '1' })], {
+    origins: new Map([[`ConfigMap/${split}`, 'ConfigMap/web']]),
+  });
+  assert.equal(regrouped?.policy.status.stableRevision, aRevision({ web: '1', [split]: '1' }).name);
+  assert.equal(regrouped?.reading.revision.name, aRevision(live).name);
+});
+
 test('a source that takes over the name of another keeps its own stable content', () => {
   const stable = { web: '1', 'web-g5h6f2m9t8': '2' };
   const stableIfWebReads = (object: string) =>

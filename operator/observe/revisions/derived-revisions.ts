@@ -20,6 +20,7 @@ import {
 import { type Names, objectFor, sourceFor } from '../../../lib/sources/names.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import { isPin } from '../../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import type { StableOwner } from '../../../lib/sources/stable.ts';
 import type { ObserveContext } from '../observe-context.ts';
 
@@ -27,19 +28,22 @@ type RegroupOptions = {
   readonly earlier?: readonly SourceContent[] | undefined;
   /** The objects that stand for each current source. */
   readonly names?: Names;
+  /** By source: the source that it has just split off from. */
+  readonly origins?: ReadonlyMap<string, string>;
 };
 
 /**
  * Rebuilds stable and the candidate with the current list of sources, for a policy that replaces
  * pods. For example, if stable has only source A and the policy gains B, the new stable has A's
- * stable content plus B. B has its `earlier` content if that is known, or else its live content,
- * which pods have been reading so far. Returns null if the list is unchanged.
+ * stable content plus B. B has its `earlier` content if that is known, or that of its origin. Or
+ * else it has its live content, which pods have been reading so far. Returns null if the list is
+ * unchanged.
  */
 export function regroup(
   policy: ReloadPolicy,
   reading: Reading,
   contents: readonly RevisionContent[],
-  { earlier = [], names = {} }: RegroupOptions = {},
+  { earlier = [], names = {}, origins }: RegroupOptions = {},
 ) {
   const { status, spec } = policy;
   const active = contents.filter(
@@ -59,7 +63,10 @@ export function regroup(
           [...old.sources, ...earlier],
           withNameIn(old, source, policy, names),
         );
-        return { ...(known ?? source), name: source.name };
+        const origin = old.sources.find(
+          (it) => keyOfSource(it) === origins?.get(keyOfSource(source)),
+        );
+        return { ...(known ?? origin ?? source), name: source.name };
       }),
     );
   const byOldName = new Map(active.map((old) => [old.name, rebuild(old)]));

@@ -56,7 +56,7 @@ async function loadRevisions(listed: Listed, read: Reading, context: ObserveCont
   // If a source was added or removed, `regroup` rebuilds the revisions under new names.
   const isComplete = loaded.gone === null;
   const earlierSources = loaded.earlier?.content.sources;
-  const known = { earlier: earlierSources, names: listed.names };
+  const known = { earlier: earlierSources, names: listed.names, origins: listed.origins };
   const regrouped = isComplete ? regroup(policy, read, loaded.contents, known) : null;
   const regroupedPolicy = regrouped?.policy ?? policy;
   const { reading, contents } = regrouped ?? loaded;

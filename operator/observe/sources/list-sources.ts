@@ -36,10 +36,15 @@ type SourceList = {
   readonly tooManyMessage: string | null;
 };
 
+type Readers = Pick<Workloads, 'selected' | 'templates' | 'deliveries'> & {
+  /** The sources that a new template has split off, and that no pod reads yet. */
+  readonly splitOff?: readonly string[];
+};
+
 /** Completes the source list of a policy that replaces pods. Other policies are returned as is. */
 export async function withSources(
   policy: ReloadPolicy,
-  workloads: Pick<Workloads, 'selected' | 'templates' | 'deliveries'>,
+  workloads: Readers,
   names: Names,
   context: ObserveContext,
 ): Promise<SourceList> {
@@ -79,7 +84,7 @@ async function withNamedSources(
 /** Finds the sources of a policy that names none, in its pods. */
 async function withDiscoveredSources(
   policy: ReloadPolicy,
-  { selected, templates, deliveries }: Pick<Workloads, 'selected' | 'templates' | 'deliveries'>,
+  { selected, templates, deliveries, splitOff = [] }: Readers,
   names: Names,
   context: ObserveContext,
 ): Promise<SourceList> {
@@ -88,7 +93,7 @@ async function withDiscoveredSources(
     selected.filter(({ phase, owner }) => phase !== 'ended' && owner !== null),
   );
   const predicted = pods.length === 0 ? predictReferences(policy, deliveries, context) : [];
-  const newPodReferences = new Set([...context.slots.expected(uid), ...predicted]);
+  const newPodReferences = new Set([...context.slots.expected(uid), ...predicted, ...splitOff]);
   const found = collectReferences(pods, newPodReferences);
   const tooMany = (count: string): SourceList => ({
     // The policy keeps the sources that it had: the API server refuses a status with more.

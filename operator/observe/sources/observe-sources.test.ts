@@ -1,7 +1,7 @@
 /**
  * Two workloads under one policy can name different objects for a while, such as `web-<old hash>`
  * and `web-<new hash>`. The source `web` is then split in two. These tests are about what the
- * policy reads when both workloads name the same object again.
+ * policy reads when the source splits, and when both workloads name the same object again.
  */
 
 import assert from 'node:assert/strict';
@@ -30,7 +30,15 @@ type Cluster = {
 };
 
 /** Returns the object of each source, and the references of the pods as the planner sees them. */
-async function observe({ templates, pods, stable, object, splitObject }: Cluster) {
+async function observe(cluster: Cluster) {
+  const listed = await list(cluster);
+  return {
+    objects: Object.fromEntries(listed.sources.map((it) => [it.name, it.object])),
+    references: listed.workloads.selected.flatMap(({ refersTo }) => refersTo),
+  };
+}
+
+async function list({ templates, pods, stable, object, splitObject }: Cluster) {
   const sources = Object.entries(stable).map(([name, digest]) => ({
     kind: 'ConfigMap',
     name,
@@ -54,16 +62,17 @@ async function observe({ templates, pods, stable, object, splitObject }: Cluster
     labels: { app: 'web' },
     phase: 'Running',
     owner: workloadId('StatefulSet', name),
-    templateHash: null,
+    templateHash: `${name}-${reference.startsWith(NEW) ? NEW : OLD}`,
     refersTo: [`ConfigMap/${reference}`],
   }));
   const allTemplates = Object.entries(templates).flatMap(([owner, objects]) =>
     objects.map((name, i) => ({
       ...stripTemplate({
-        metadata: { name: `${owner}-${i}`, uid: '', resourceVersion: '' },
+        metadata: { name: `${owner}-${name}`, uid: '', resourceVersion: '' },
         spec: { template: { spec: { containers: [{ envFrom: [{ configMapRef: { name } }] }] } } },
         revision: i + 1,
       } as never),
+      createdAt: name === OLD ? 1 : 2,
       labels: { app: 'web' },
       owner: workloadId('StatefulSet', owner),
     })),
@@ -82,11 +91,7 @@ async function observe({ templates, pods, stable, object, splitObject }: Cluster
     isLabelled: () => true,
     now: () => 0,
   } as unknown as ObserveContext;
-  const listed = await listWorkloadsAndSources(policy as never, context);
-  return {
-    objects: Object.fromEntries(listed.sources.map((it) => [it.name, it.object])),
-    references: listed.workloads.selected.flatMap(({ refersTo }) => refersTo),
-  };
+  return await listWorkloadsAndSources(policy as never, context);
 }
 
 /** Both workloads were renamed to NEW, which failed. `a` was undone, and then `b` was reverted. */
@@ -104,6 +109,31 @@ const FOLLOWED: Cluster = {
   stable: { web: V0, [NEW]: V1 },
   object: OLD,
 };
+
+/** `a` has just been renamed to NEW, and its pod still has the old template. */
+const RENAMED: Cluster = {
+  templates: { a: [OLD, NEW], b: [OLD] },
+  pods: { a: `web-${V0}`, b: `web-${V0}` },
+  stable: { web: V0 },
+  object: OLD,
+};
+
+test('the object that one workload renames to is a source before any pod reads it', async () => {
+  assert.deepEqual((await observe(RENAMED)).objects, { web: OLD, [NEW]: NEW });
+  assert.deepEqual([...(await list(RENAMED)).origins], [[`ConfigMap/${NEW}`, 'ConfigMap/web']]);
+});
+
+for (const [change, why] of [
+  [{ templates: { a: [OLD, NEW], b: [OLD, NEW] } }, 'both workloads have the new name'],
+  [{ pods: { a: NEW, b: `web-${V0}` } }, 'a pod has started on the new object'],
+  [
+    { templates: { a: [NEW, OLD], b: [NEW] }, pods: { a: NEW, b: NEW }, object: NEW },
+    'the workload goes back to an earlier template',
+  ],
+] as const)
+  test(`no source starts with the stable content of another if ${why}`, async () => {
+    assert.equal((await list({ ...RENAMED, ...change })).origins.size, 0);
+  });
 
 test('a revert after the undo of one workload makes one source of the two', async () => {
   assert.deepEqual((await observe(REVERTED)).objects, { web: OLD });

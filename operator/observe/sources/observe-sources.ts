@@ -9,6 +9,7 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sourcesOf } from '../../../crds/source.ts';
 import type { Millis } from '../../../lib/model/situation.ts';
 import {
+  findOrigins,
   followNames,
   namesOfSources,
   objectFor,
@@ -21,6 +22,7 @@ import {
   isChangingTemplate,
   newestTemplates,
   observeWorkloads,
+  templateOfPod,
 } from '../workloads/observe-workloads.ts';
 import { heldBy, isNewChange } from './edits.ts';
 import { withSourceNames, withSources } from './list-sources.ts';
@@ -36,7 +38,14 @@ export async function listWorkloadsAndSources(ownPolicy: ReloadPolicy, context: 
   const seen = await observeWorkloads(ownPolicy, context);
   const followed = followNames(ownPolicy, seen.templates);
   const pods = await withOwnDigests(ownPolicy.metadata.namespace, seen.selected, context);
-  const { policy, found, tooManyMessage } = await withSources(ownPolicy, seen, followed, context);
+  const withPods = new Set(pods.filter(({ phase }) => phase !== 'ended').map(templateOfPod));
+  const origins = findOrigins(followed, seen.templates, ({ name }) => withPods.has(name));
+  const { policy, found, tooManyMessage } = await withSources(
+    ownPolicy,
+    { ...seen, splitOff: [...origins.keys()] },
+    followed,
+    context,
+  );
   const listed = sourcesOf(policy.spec.sources);
   const newest = [...newestTemplates(seen.templates).values()];
   const allNames = withTakenOverNames(followed, listed, newest);
@@ -46,7 +55,7 @@ export async function listWorkloadsAndSources(ownPolicy: ReloadPolicy, context: 
     object: objectFor(allNames, source),
   }));
   const names = namesOfSources(allNames, sources);
-  return { policy, workloads, sources, names, found, tooManyMessage };
+  return { policy, workloads, sources, names, origins, found, tooManyMessage };
 }
 
 /**

@@ -169,7 +169,7 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'two-under-one-policy': {
     story: 'workloads=2 replicas=2 policy=restart : bad-edit 20 edit rest release+image',
   },
-  // A renamed ConfigMap has waves, too: see known-failures.ts.
+  // A renamed ConfigMap has waves, too.
   'rename-of-two-policies': {
     story: 'workloads=2 apart=4 replicas=2 prune=0 : bad-rename 15 revert',
   },
