@@ -35,12 +35,6 @@ export const TWIN: readonly KnownFailure[] = [
     breaks: ['capacity'],
     fault: 'A DaemonSet without the label begins to roll while our delete of a pod is in flight.',
   },
-  {
-    name: 'two-restarts-in-quota',
-    breaks: ['wedge'],
-    fault:
-      'Two templates within seconds act as one, so an unready old pod keeps all that a quota allows.',
-  },
 ];
 
 /** Seeds and stories of `test/node-only/simulation`. */

@@ -7,7 +7,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Millis, Owner, SetChange, TargetPod } from '../../../lib/model/situation.ts';
-import { byOwner, isServing, unpinnedSince } from '../pods/index.ts';
+import { byOwner, isFailing, isServing, unpinnedSince } from '../pods/index.ts';
 import { hasTwoTemplates, isEmptyDeployment, isUnbounded } from '../releases/index.ts';
 import { hasReplicaSets, type Release, type View } from '../state/index.ts';
 import { sizeSetsInWave } from './set-sizes.ts';
@@ -58,9 +58,22 @@ function writeOrder({ set, bound, size }: Sized): number {
 function wantedSets(view: View, owner: Owner): readonly Sized[] {
   const release = view.releases.find((it) => it.owner.name === owner.name);
   if (release === undefined || !hasTwoTemplates(release)) return setsOutsideWaves(owner);
-  if (isUnbounded(release, view.rollout)) return setsOutsideWaves(owner);
+  if (isUnbounded(release, view.rollout)) return setsOutsideWaves(owner, oldSetCap(view, release));
   const until = leftAloneUntil(view, release, byOwner(view.pods)(owner));
   return until !== null && view.now < until ? [] : sizeSetsInWave(view, release);
+}
+
+/**
+ * A template that we held until the next one came never gets pods. Without us it would have filled
+ * the surge, and the controller would have removed unready old pods for the next one. We do that if
+ * new pods are refused, as by a quota. A pod that is starting stays if the new spec may not work.
+ */
+function oldSetCap(view: View, { owner, template, isSameSpec }: Release): number {
+  const hasSkippedOne = owner.templates[1]?.size === 0 && view.now < template.since + DECISION_MS;
+  if (!hasSkippedOne || owner.stuck === null || owner.isPaused || owner.ownPace) return Infinity;
+  const mustStay = (pod: TargetPod) => isServing(pod) || !(isSameSpec || isFailing(pod, view));
+  const staying = byOwner(view.situation.pods)(owner).filter(mustStay).length;
+  return Math.max(staying, owner.wanted - owner.unavailable - owner.surge);
 }
 
 /** Until when we write none of the release's ReplicaSets. Null if there is no such wait. */
@@ -88,12 +101,14 @@ function awaitsDecisionUntil(
 }
 
 /**
- * Outside of waves, the sets keep their sizes and have no bounds. The exception is a Deployment
- * without a surge. Its controller would take pods away as soon as the next template comes, before
- * we have decided about it. So the newest set keeps a floor of all replicas, which is written as
- * `{ role: 'rest', pods: 0 }`: between rollouts, the set may lack 0 replicas.
+ * Outside of waves, the sets keep their sizes, the older ones up to `oldCap`. They have no bounds.
+ * The exception is a Deployment without a surge. Its controller would take pods away as soon as the
+ * next template comes, before we have decided about it. So the newest set keeps a floor of all
+ * replicas, which is written as `{ role: 'rest', pods: 0 }`: between rollouts, the set may lack 0
+ * replicas.
  */
-function setsOutsideWaves({ templates, surge, wanted, ownPace }: Owner): readonly Sized[] {
+function setsOutsideWaves(owner: Owner, oldCap = Infinity): readonly Sized[] {
+  const { templates, surge, wanted, ownPace } = owner;
   const canGoInWaves = ownPace === undefined;
   const areOlderSetsEmpty = templates.slice(1).every((set) => sizeOf(set) === 0);
   const needsFloor = surge === 0 && wanted > 0 && canGoInWaves && areOlderSetsEmpty;
@@ -102,7 +117,8 @@ function setsOutsideWaves({ templates, surge, wanted, ownPace }: Owner): readonl
     // The set gets its floor when it has all replicas, and keeps it when the Deployment is scaled.
     const isOrWasComplete = sizeOf(set) === wanted || set.bound?.role === 'rest';
     const hasFloor = needsFloor && isNewest && isOrWasComplete;
-    return { set, bound: hasFloor ? { role: 'rest', pods: 0 } : null, size: sizeOf(set) };
+    const size = isNewest ? sizeOf(set) : Math.min(sizeOf(set), oldCap);
+    return { set, bound: hasFloor ? { role: 'rest', pods: 0 } : null, size };
   });
 }
 

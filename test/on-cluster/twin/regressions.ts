@@ -34,8 +34,8 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'replicas=1 minReady=3 pdb=max1 quota=2 bad=crash bake=15 : bad-release+image 12 release+image 12 unlabel 3 rename+image 2 label apply',
   },
-  // The newest template gets the only pod that the quota allows: see known-failures.ts. The twin
-  // needs some luck for that, so there are copies.
+  // The newest template gets the only pod that the quota allows. The twin needs some luck for
+  // that, so there are copies.
   'two-restarts-in-quota': {
     story: 'replicas=1 slow=10 quota=1 : delete=newest 2 restart 0.5 restart',
     copies: 8,
