@@ -29,13 +29,7 @@ export const APPS: readonly KnownFailure[] = [
 ];
 
 /** Stories of `make suite NAME=twin`. */
-export const TWIN: readonly KnownFailure[] = [
-  {
-    name: 'restart-during-delete',
-    breaks: ['capacity'],
-    fault: 'A DaemonSet without the label begins to roll while our delete of a pod is in flight.',
-  },
-];
+export const TWIN: readonly KnownFailure[] = [];
 
 /** Seeds and stories of `test/node-only/simulation`. */
 export const SIMULATIONS: readonly KnownFailure[] = [];

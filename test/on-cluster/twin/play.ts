@@ -15,6 +15,7 @@ import {
   noteAction,
   noteOutage,
   noteRefusal,
+  noteStalledDelete,
   noteStepDone,
   type Sample,
 } from './judge/facts.ts';
@@ -25,7 +26,7 @@ import { type Recording, SAMPLE_MS, startRecording } from './recording.ts';
 import { causeOutage } from './stage/outages.ts';
 import { act, refuseWrites, type Side, setUpSide, tearDownSide } from './stage/side.ts';
 import type { Stage } from './stage/stage.ts';
-import { stallRequest } from './stage/stall.ts';
+import { STALL_SECONDS, stallRequest } from './stage/stall.ts';
 import { beginHistory, type Commit, commitStep, isGood, listHeads } from './story/commits.ts';
 import { listWorkloads, mustKeepItsPods } from './story/shape.ts';
 import { type Action, formatStory, type Step, type Story } from './story/story.ts';
@@ -128,6 +129,8 @@ async function takeStep(scene: Scene, step: Step, git: Commit): Promise<unknown>
     case 'stall':
       for (const { namespace } of sides.filter(({ isProtected }) => isProtected))
         await stallRequest(stage.kube, namespace, step.request);
+      if (step.request === 'delete')
+        note(scene, (facts, { at }) => noteStalledDelete(facts, at + STALL_SECONDS));
       return trace(scene, `>>> ${step.text}`);
     case 'action':
       trace(scene, `>>> ${step.text}`);

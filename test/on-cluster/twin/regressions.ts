@@ -232,8 +232,8 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
       'kind=DaemonSet replicas=4 slow=8 reads=env : edit unlabel stall=eviction restart 20 label rest apply',
     copies: 2,
   },
-  // The same, but our delete is already on its way: see known-failures.ts. In one of four copies,
-  // the controller picks the same pod.
+  // The same, but our delete is already on its way. That costs one more pod, as promise I15 says,
+  // and never two. In one of four copies, the controller picks the same pod.
   'restart-during-delete': {
     story:
       'kind=DaemonSet replicas=4 slow=8 reads=env : unlabel stall=delete restart 20 label rest apply',

@@ -86,6 +86,8 @@ export type Facts = {
   readonly unevenRemovals: number;
   /** All such removals of the story. With OnDelete, the twins may differ by these pods for ever. */
   readonly allUnevenRemovals: number;
+  /** When a delete of ours that the story has stalled takes effect. */
+  readonly deleteArrivesAt: number;
   /**
    * The uids of pods that were created before the last commit, but started after it. They are
    * pinned to the older config, while an unprotected pod would read the new one.
@@ -137,6 +139,7 @@ export function beginFacts(git: Commit): Facts {
     unevenRemovals: 0,
     imagesSinceZero: null,
     allUnevenRemovals: 0,
+    deleteArrivesAt: -Infinity,
     podsPinnedEarly: [],
     podsToKeep: [],
     pausedPods: [],
@@ -161,6 +164,11 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
   // Once the policy has left, chance decides on both sides whether a starting pod reads a bad edit.
   const hasLeft = !facts.isLabelled && ours.policy === null;
   const leftToChance = hasLeft && isBareEdit && isBad(git.value) ? unstarted.length : 0;
+  // Promise I15: without the label we hold no controller, and a delete cannot be called back.
+  const meetsOurDelete =
+    !facts.isLabelled &&
+    moment.at < facts.deleteArrivesAt &&
+    bringsTemplate(action, facts.restedOn, git);
   const endsPause = verb === 'resume' || verb === 'orphan' || RECREATING.includes(verb);
   const template = {
     hasNewTemplate: facts.hasNewTemplate || bringsTemplate(action, facts.restedOn, git),
@@ -185,6 +193,7 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
       facts.unevenRemovals +
       countUnevenRemovals(verb, moment) +
       leftToChance +
+      Number(meetsOurDelete) +
       Number(takesExtraPod(action, moment)),
     allUnevenRemovals: facts.allUnevenRemovals + countUnevenRemovals(verb, moment),
     podsPinnedEarly: changes.length > 0 ? unstarted : facts.podsPinnedEarly,
@@ -197,6 +206,10 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
 
 export function noteStepDone(facts: Facts, at: number): Facts {
   return { ...facts, steppedAt: at, disturbedAt: Math.min(facts.disturbedAt, at) };
+}
+
+export function noteStalledDelete(facts: Facts, deleteArrivesAt: number): Facts {
+  return { ...facts, deleteArrivesAt };
 }
 
 /** `write` is null when the refusal ends. */
@@ -253,7 +266,8 @@ export function noteMoment(facts: Facts, moment: Moment): Facts {
     ...outages,
     limit: facts.limit ?? findOutageLimit({ ...moment, ...facts, ...outages }),
     hadGap: facts.hadGap || hasUnrecordedTemplate(facts),
-    ...(isFull && { wasFull: true, unevenRemovals: 0 }),
+    ...(isFull && { wasFull: true }),
+    ...(isFull && at > facts.deleteArrivesAt && { unevenRemovals: 0 }),
     imagesSinceZero: noteImage(facts, moment),
     hadCanary: facts.hadCanary || pods.some(({ value }) => value === git.value),
     mayBadHaveBeenStable: facts.mayBadHaveBeenStable || (facts.limit !== null && hasBadConfig),

@@ -23,6 +23,7 @@ import {
   noteMoment,
   noteOutage,
   noteRefusal,
+  noteStalledDelete,
   noteStepDone,
   type Sample,
 } from './facts.ts';
@@ -264,6 +265,22 @@ test('a pod that the story deletes in a rollout excuses one missing pod, for a w
   assert.equal(brokenAfter(91, sample('v0/v0 | v0/v0 v0/v0')), 'capacity');
   assert.equal(brokenAfter(13, sample('| v0/v0 v0/v0')), 'capacity');
 });
+
+for (const [before, seconds, excused, why] of [
+  ['unlabel', 1, 1, 'without the label, the controller is not held'],
+  ['unlabel', 8, 0, 'the delete has arrived by then'],
+  ['edit', 1, 0, 'with the label, the webhook holds the controller'],
+] as const)
+  test(`a template ${seconds} s after our stalled delete excuses ${excused} pods: ${why}`, () => {
+    const pods = 'v0/v0 v0/v0 v0/v0';
+    const sample = aSample(`kind=DaemonSet : ${before}`, `${pods} | ${pods}`);
+    const [restart] = parseStory(': restart').steps;
+    assert.ok(restart?.kind === 'action');
+    const moment = { ...sample, at: 100 + seconds };
+    const facts = noteAction(noteStalledDelete(sample, 107), restart, moment);
+    assert.equal(noteMoment(facts, moment).unevenRemovals, excused);
+    assert.equal(noteMoment(facts, { ...moment, at: 120 }).unevenRemovals, 0);
+  });
 
 test('a pod that was pinned just before an edit is excused only if it must not be replaced', () => {
   const sample = (shape: string, podsPinnedEarly: readonly string[]) => ({

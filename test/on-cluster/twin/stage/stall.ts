@@ -12,7 +12,7 @@ import type { StalledRequest } from '../story/story.ts';
 import { apply, manifest, pathTo } from './api.ts';
 
 /** The API server then admits the request. The operator would give up after 10 s. */
-const STALL_SECONDS = 7;
+export const STALL_SECONDS = 7;
 const MAX_WAIT_MS = 120_000;
 
 const RULES: Readonly<Record<StalledRequest, object>> = {
