@@ -33,7 +33,7 @@ export function sizeSets(view: View): readonly SetChange[] {
 }
 
 /** The times at which a ReplicaSet may have to change without an event. */
-export function scalingTimes(view: View): readonly (Millis | null)[] {
+export function scalingTimes(view: View): readonly Millis[] {
   const podsOf = byOwner(view.pods);
   return view.releases.map((release) => leftAloneUntil(view, release, podsOf(release.owner)));
 }
@@ -60,7 +60,7 @@ function wantedSets(view: View, owner: Owner): readonly Sized[] {
   if (release === undefined || !hasTwoTemplates(release)) return setsOutsideWaves(owner);
   if (isUnbounded(release, view.rollout)) return setsOutsideWaves(owner, oldSetCap(view, release));
   const until = leftAloneUntil(view, release, byOwner(view.pods)(owner));
-  return until !== null && view.now < until ? [] : sizeSetsInWave(view, release);
+  return view.now < until ? [] : sizeSetsInWave(view, release);
 }
 
 /**
@@ -76,11 +76,9 @@ function oldSetCap(view: View, { owner, template, isSameSpec }: Release): number
   return Math.max(staying, owner.wanted - owner.unavailable - owner.surge);
 }
 
-/** Until when we write none of the release's ReplicaSets. Null if there is no such wait. */
-function leftAloneUntil(view: View, release: Release, pods: readonly TargetPod[]): Millis | null {
-  const waits = [awaitsDecisionUntil(view, release), webhookInDoubtUntil(view, release, pods)];
-  const ends = waits.filter((end) => end !== null);
-  return ends.length === 0 ? null : Math.max(...ends);
+/** Until when we write none of the release's ReplicaSets. 0 if there is no such wait. */
+function leftAloneUntil(view: View, release: Release, pods: readonly TargetPod[]): Millis {
+  return Math.max(awaitsDecisionUntil(view, release), webhookInDoubtUntil(view, release, pods));
 }
 
 /**
@@ -89,15 +87,13 @@ function leftAloneUntil(view: View, release: Release, pods: readonly TargetPod[]
  * that the new version has migrated. The wait has a limit, so that a hold does not keep the app
  * down.
  */
-function awaitsDecisionUntil(
-  { situation }: View,
-  { owner, template, triedWith }: Release,
-): Millis | null {
+function awaitsDecisionUntil(view: View, { owner, template, triedWith }: Release): Millis {
   const isUntried = triedWith === null;
   const canGoInWaves = owner.ownPace === undefined;
-  if (!isUntried || !canGoInWaves) return null;
-  const isAnyServing = owner.detachedReady > 0 || byOwner(situation.pods)(owner).some(isServing);
-  return isEmptyDeployment(owner) || !isAnyServing ? template.since + DECISION_MS : null;
+  if (!isUntried || !canGoInWaves) return 0;
+  const pods = byOwner(view.situation.pods)(owner);
+  const isAnyServing = owner.detachedReady > 0 || pods.some(isServing);
+  return isEmptyDeployment(owner) || !isAnyServing ? template.since + DECISION_MS : 0;
 }
 
 /**
@@ -128,16 +124,12 @@ const WEBHOOK_DOUBT_MS: Millis = 20_000;
 /**
  * If the newest pod came without a pin, the webhook is probably away and enforces no bounds. The
  * controller would undo each of our writes, and each such round would delete pods. So we wait for
- * `WEBHOOK_DOUBT_MS` after that pod's creation. Null if there is no such pod.
+ * `WEBHOOK_DOUBT_MS` after that pod's creation. 0 if there is no such pod.
  */
-function webhookInDoubtUntil(
-  { rollout }: View,
-  { template }: Release,
-  own: readonly TargetPod[],
-): Millis | null {
+function webhookInDoubtUntil(view: View, { template }: Release, own: readonly TargetPod[]): Millis {
   // Only pods since the release or its rollout count. Older pods may be from before the policy.
-  const since = Math.min(template.since, rollout.startedAt ?? template.since);
+  const since = Math.min(template.since, view.rollout.startedAt ?? template.since);
   const unpinned = unpinnedSince(own, since);
-  if (unpinned === null) return null;
+  if (unpinned === null) return 0;
   return Math.max(...unpinned.pods.map(({ bornAt }) => bornAt)) + WEBHOOK_DOUBT_MS;
 }

@@ -22,6 +22,7 @@ import { allowedInRelease, countOldCanaries } from '../waves/index.ts';
 import { capOtherSets } from './capped-sets.ts';
 import { isFailurePending } from './keep-stable.ts';
 import { type Sized, secureBeforeGrowth, sizeOf, sizeStableSet } from './stable-set.ts';
+import { hasNoRoom } from './surplus.ts';
 
 /** Also sizes the sets for a rollback: a template that waits or has failed has a reach of 0. */
 export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
@@ -36,24 +37,19 @@ export function sizeSetsInWave(view: View, release: Release): readonly Sized[] {
   if (owner.ownPace === 'Recreate' && isSwitching)
     return [...capped, { set: from, bound: null, size: sizeOf(from) }];
 
+  const newPods = pods.filter(({ role }) => role === 'released');
   const stableSet = sizeStableSet(release, {
     reach,
     inOtherSets: capped.reduce((sum, { bound }) => sum + (bound?.pods ?? 0), 0),
     // The controller lowers the stable set only when the surge is used up. If new pods are blocked,
     // we lower it ourselves by the `dispensable` pods, which `maxUnavailable` lets go.
-    evictable: areNewPodsBlocked(release, pods) ? dispensable : 0,
+    evictable: hasNoRoom(owner, newPods) ? dispensable : 0,
     keepsItsPods: stage === 'open' && !mustRunAlone(owner) && isFailurePending(view),
     mayLookComplete: stage === 'open' && isInProvedLastWave(view.rollout),
   });
   // Starting pods count, too, because the controller may see them Ready before we do.
   const isAnyShrinking = capped.some(({ set, size }) => size < sizeOf(set));
   return [...capped, isAnyShrinking ? secureBeforeGrowth(release, stableSet) : stableSet];
-}
-
-/** New pods cannot be created or scheduled, for example because a quota or the nodes are full. */
-function areNewPodsBlocked({ owner }: Release, pods: readonly TargetPod[]): boolean {
-  if (owner.stuck !== null) return true;
-  return pods.some(({ role, pin }) => role === 'released' && pin?.trouble?.isUnschedulable);
 }
 
 /**
