@@ -7,7 +7,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Millis, Owner, SetChange, TargetPod } from '../../../lib/model/situation.ts';
-import { byOwner, isFailing, isServing, unpinnedSince } from '../pods/index.ts';
+import { byOwner, isFailing, isServing, isSince, unpinnedSince } from '../pods/index.ts';
 import { hasTwoTemplates, isEmptyDeployment, isUnbounded } from '../releases/index.ts';
 import { hasReplicaSets, type Release, type View } from '../state/index.ts';
 import { sizeSetsInWave } from './set-sizes.ts';
@@ -24,6 +24,8 @@ export function sizeSets(view: View): readonly SetChange[] {
   const deployments = view.workloads.filter(
     (owner) => hasReplicaSets(owner) && owner.ownPace !== 'Unbounded',
   );
+  const needsWrite = ({ set, bound, size }: Sized) =>
+    size !== sizeOf(set) || !isDeepStrictEqual(bound, set.bound ?? null);
   return deployments.flatMap((owner) =>
     wantedSets(view, owner)
       .filter(needsWrite)
@@ -34,12 +36,7 @@ export function sizeSets(view: View): readonly SetChange[] {
 
 /** The times at which a ReplicaSet may have to change without an event. */
 export function scalingTimes(view: View): readonly Millis[] {
-  const podsOf = byOwner(view.pods);
-  return view.releases.map((release) => leftAloneUntil(view, release, podsOf(release.owner)));
-}
-
-function needsWrite({ set, bound, size }: Sized): boolean {
-  return size !== sizeOf(set) || !isDeepStrictEqual(bound, set.bound ?? null);
+  return view.releases.map((release) => leftAloneUntil(view, release));
 }
 
 /**
@@ -59,26 +56,30 @@ function wantedSets(view: View, owner: Owner): readonly Sized[] {
   const release = view.releases.find((it) => it.owner.name === owner.name);
   if (release === undefined || !hasTwoTemplates(release)) return setsOutsideWaves(owner);
   if (isUnbounded(release, view.rollout)) return setsOutsideWaves(owner, oldSetCap(view, release));
-  const until = leftAloneUntil(view, release, byOwner(view.pods)(owner));
-  return view.now < until ? [] : sizeSetsInWave(view, release);
+  return view.now < leftAloneUntil(view, release) ? [] : sizeSetsInWave(view, release);
 }
 
 /**
- * A template that we held until the next one came never gets pods. Without us it would have filled
- * the surge, and the controller would have removed unready old pods for the next one. We do that if
- * new pods are refused, as by a quota. A pod that is starting stays if the new spec may not work.
+ * Our hold must not cost a new template its room, as in a full quota. So an unready old pod goes if
+ * it was created during the hold. It also goes if the previous template got no pods: without us,
+ * that one would have filled the surge, and the controller would have removed the unready pod.
+ * A pod that is starting stays if the new spec may not work.
  */
 function oldSetCap(view: View, { owner, template, isSameSpec }: Release): number {
-  const hasSkippedOne = owner.templates[1]?.size === 0 && view.now < template.since + DECISION_MS;
-  if (!hasSkippedOne || owner.stuck === null || owner.isPaused || owner.ownPace) return Infinity;
-  const mustStay = (pod: TargetPod) => isServing(pod) || !(isSameSpec || isFailing(pod, view));
-  const staying = byOwner(view.situation.pods)(owner).filter(mustStay).length;
-  return Math.max(staying, owner.wanted - owner.unavailable - owner.surge);
+  const isJustBlocked = owner.stuck !== null && view.now < template.since + DECISION_MS;
+  if (!isJustBlocked || owner.isPaused || owner.ownPace !== undefined) return Infinity;
+  const old = byOwner(view.situation.pods)(owner).filter((pod) => pod.template !== template.name);
+  const isDueToHold = (pod: TargetPod) =>
+    owner.templates[1]?.size === 0 || isSince(pod.bornAt, template.since);
+  const mayGo = (pod: TargetPod) => !isServing(pod) && (isSameSpec || isFailing(pod, view));
+  const going = old.filter(isDueToHold).filter(mayGo).length;
+  const floor = owner.wanted - owner.unavailable - owner.surge;
+  return going === 0 ? Infinity : Math.max(old.length - going, floor);
 }
 
 /** Until when we write none of the release's ReplicaSets. 0 if there is no such wait. */
-function leftAloneUntil(view: View, release: Release, pods: readonly TargetPod[]): Millis {
-  return Math.max(awaitsDecisionUntil(view, release), webhookInDoubtUntil(view, release, pods));
+function leftAloneUntil(view: View, release: Release): Millis {
+  return Math.max(awaitsDecisionUntil(view, release), webhookInDoubtUntil(view, release));
 }
 
 /**
@@ -126,10 +127,10 @@ const WEBHOOK_DOUBT_MS: Millis = 20_000;
  * controller would undo each of our writes, and each such round would delete pods. So we wait for
  * `WEBHOOK_DOUBT_MS` after that pod's creation. 0 if there is no such pod.
  */
-function webhookInDoubtUntil(view: View, { template }: Release, own: readonly TargetPod[]): Millis {
+function webhookInDoubtUntil(view: View, { owner, template }: Release): Millis {
   // Only pods since the release or its rollout count. Older pods may be from before the policy.
   const since = Math.min(template.since, view.rollout.startedAt ?? template.since);
-  const unpinned = unpinnedSince(own, since);
+  const unpinned = unpinnedSince(byOwner(view.pods)(owner), since);
   if (unpinned === null) return 0;
   return Math.max(...unpinned.pods.map(({ bornAt }) => bornAt)) + WEBHOOK_DOUBT_MS;
 }
