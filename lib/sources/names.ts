@@ -125,30 +125,32 @@ export function withTakenOverNames(
   return result;
 }
 
+/** `template` names the `source` in place of its `origin`. */
+type Split = { readonly template: Template; readonly source: string; readonly origin: string };
+
 /**
- * A workload that renames `web-<old>` to `web-<new>` before the others splits a source off. Returns
- * the origin of each such ConfigMap that no pod reads yet. The new source starts with its origin's
- * stable content, so that the rename is an edit. A Secret does not: its old value may be revoked.
+ * A workload that renames `web-<old>` to `web-<new>` before the others splits a source off. The new
+ * source starts with its origin's stable content, so that the rename is an edit. Secrets are left
+ * out, because their old value may be revoked. A split ends with the last pod of an older template.
  */
-export function findOrigins(
+export function findSplits(
   names: Names,
   templates: readonly Template[],
   hasPods: (template: Template) => boolean,
-): ReadonlyMap<string, string> {
-  const origins = new Map<string, string>();
-  for (const own of Map.groupBy(templates, ({ owner }) => owner?.key).values()) {
-    const [newest, ...older] = own.toSorted((a, b) => b.number - a.number);
+): readonly Split[] {
+  return [...Map.groupBy(templates, ({ owner }) => owner?.key).values()].flatMap((own) => {
+    const [template, ...older] = own.toSorted((a, b) => b.number - a.number);
     const running = older.find(hasPods);
-    if (newest === undefined || running === undefined || hasPods(newest)) continue;
-    const isGoingBack = (newest.createdAt ?? 0) < (running.createdAt ?? 0);
-    if (isGoingBack) continue;
-    for (const { objects } of findLineages([newest, running], { byUsage: false })) {
+    if (template === undefined || running === undefined) return [];
+    const isGoingBack = (template.createdAt ?? 0) < (running.createdAt ?? 0);
+    if (isGoingBack) return [];
+    return findLineages([template, running], { byUsage: false }).flatMap(({ objects }) => {
       const [object, predecessor = object] = objects;
       const [source, origin] = [sourceFor(names, object), sourceFor(names, predecessor)];
-      if (source !== origin && source.startsWith('ConfigMap/')) origins.set(source, origin);
-    }
-  }
-  return origins;
+      const isSplit = source !== origin && source.startsWith('ConfigMap/');
+      return isSplit ? { template, source, origin } : [];
+    });
+  });
 }
 
 function previousObjects(sources: readonly Source[], before: Names) {

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../../lib/inject/testing/shapes.ts';
 import { stripTemplate } from '../../../lib/kube/templates.ts';
-import { workloadId } from '../../../lib/kube/workload-id.ts';
+import { type WorkloadId, workloadId } from '../../../lib/kube/workload-id.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { createDiscovery } from './discover.ts';
 import { listWorkloadsAndSources } from './observe-sources.ts';
@@ -19,7 +19,7 @@ const [V0, V1] = ['0123456789abcdef', 'fedcba9876543210'];
 type Cluster = {
   /** By workload: the ConfigMap of each template, oldest first. */
   readonly templates: Readonly<Record<string, readonly string[]>>;
-  /** By workload: the ConfigMap or copy that its pod refers to. */
+  /** By pod, whose first letter is its workload: the ConfigMap or copy that it refers to. */
   readonly pods: Readonly<Record<string, string>>;
   /** By source: its digest in the stable revision. */
   readonly stable: Readonly<Record<string, string>>;
@@ -61,8 +61,8 @@ async function list({ templates, pods, stable, object, splitObject }: Cluster) {
     uid: name,
     labels: { app: 'web' },
     phase: 'Running',
-    owner: workloadId('StatefulSet', name),
-    templateHash: `${name}-${reference.startsWith(NEW) ? NEW : OLD}`,
+    owner: workloadId('StatefulSet', name.charAt(0)),
+    templateHash: `${name.charAt(0)}-${reference.startsWith(NEW) ? NEW : OLD}`,
     refersTo: [`ConfigMap/${reference}`],
   }));
   const allTemplates = Object.entries(templates).flatMap(([owner, objects]) =>
@@ -81,7 +81,7 @@ async function list({ templates, pods, stable, object, splitObject }: Cluster) {
   const context = {
     pods: { list: () => allPods },
     templatesOf: () => allTemplates,
-    workloadOf: () => undefined,
+    workloadOf: (_: string, owner: WorkloadId) => ({ owner, wanted: 0 }),
     policies: { list: () => [] },
     scales: { workloadFor: async () => null },
     nodes: { lostAt: () => null },
@@ -121,6 +121,16 @@ const RENAMED: Cluster = {
 test('the object that one workload renames to is a source before any pod reads it', async () => {
   assert.deepEqual((await observe(RENAMED)).objects, { web: OLD, [NEW]: NEW });
   assert.deepEqual([...(await list(RENAMED)).origins], [[`ConfigMap/${NEW}`, 'ConfigMap/web']]);
+});
+
+test('the template that has split the source is marked, also once it has a pod', async () => {
+  const marksWith = async (pods: Cluster['pods']) => {
+    const { workloads } = await list({ ...RENAMED, pods });
+    const templates = workloads.owners.flatMap((owner) => owner.templates);
+    return templates.filter((it) => it.splitsSource).map(({ name }) => name);
+  };
+  assert.deepEqual(await marksWith(RENAMED.pods), [`a-${NEW}`]);
+  assert.deepEqual(await marksWith({ ...RENAMED.pods, a2: NEW }), [`a-${NEW}`]);
 });
 
 for (const [change, why] of [

@@ -9,7 +9,7 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sourcesOf } from '../../../crds/source.ts';
 import type { Millis } from '../../../lib/model/situation.ts';
 import {
-  findOrigins,
+  findSplits,
   followNames,
   namesOfSources,
   objectFor,
@@ -39,7 +39,10 @@ export async function listWorkloadsAndSources(ownPolicy: ReloadPolicy, context: 
   const followed = followNames(ownPolicy, seen.templates);
   const pods = await withOwnDigests(ownPolicy.metadata.namespace, seen.selected, context);
   const withPods = new Set(pods.filter(({ phase }) => phase !== 'ended').map(templateOfPod));
-  const origins = findOrigins(followed, seen.templates, ({ name }) => withPods.has(name));
+  const splits = findSplits(followed, seen.templates, ({ name }) => withPods.has(name));
+  // A source that a pod already reads starts with its live content, as any added source does.
+  const unread = splits.filter(({ template }) => !withPods.has(template.name));
+  const origins = new Map(unread.map(({ source, origin }) => [source, origin]));
   const { policy, found, tooManyMessage } = await withSources(
     ownPolicy,
     { ...seen, splitOff: [...origins.keys()] },
@@ -49,7 +52,14 @@ export async function listWorkloadsAndSources(ownPolicy: ReloadPolicy, context: 
   const listed = sourcesOf(policy.spec.sources);
   const newest = [...newestTemplates(seen.templates).values()];
   const allNames = withTakenOverNames(followed, listed, newest);
-  const workloads = { ...seen, selected: withSourceNames(pods, allNames) };
+  const splitting = new Set(splits.map(({ template }) => template.name));
+  const owners = seen.owners.map((owner) => ({
+    ...owner,
+    templates: owner.templates.map((it) =>
+      splitting.has(it.name) ? { ...it, splitsSource: true as const } : it,
+    ),
+  }));
+  const workloads = { ...seen, owners, selected: withSourceNames(pods, allNames) };
   const sources = listed.map((source) => ({
     ...source,
     object: objectFor(allNames, source),

@@ -176,6 +176,10 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'rename-under-one-policy': {
     story: 'workloads=2 apart=12 replicas=2 policy=restart prune=0 : bad-rename 15 revert',
   },
+  // The first workload's new image gets the renamed config, and never that of the other workload.
+  'image-with-rename-under-one-policy': {
+    story: 'workloads=2 apart=12 replicas=2 policy=restart prune=0 : rename+picky-image',
+  },
   // A pod that reads no source of its policy is down, so its StatefulSet loses no second pod.
   'unaffected-pod-is-down': {
     story:
