@@ -89,9 +89,8 @@ function leftAloneUntil(view: View, release: Release): Millis {
  * down.
  */
 function awaitsDecisionUntil(view: View, { owner, template, triedWith }: Release): Millis {
-  const isUntried = triedWith === null;
-  const canGoInWaves = owner.ownPace === undefined;
-  if (!isUntried || !canGoInWaves) return 0;
+  const awaitsFirstWave = triedWith === null && owner.ownPace === undefined;
+  if (!awaitsFirstWave) return 0;
   const pods = byOwner(view.situation.pods)(owner);
   const isAnyServing = owner.detachedReady > 0 || pods.some(isServing);
   return isEmptyDeployment(owner) || !isAnyServing ? template.since + DECISION_MS : 0;
