@@ -54,8 +54,8 @@ export type Wait = {
   /** `pods`: some pods do not run the candidate yet. `bake`: all do, and the gates have to pass. */
   readonly stage: 'pods' | 'bake';
   readonly until: Millis | null;
-  /** `reset`: the time that the wave has baked so far does not count. */
-  readonly bake: { readonly kind: 'running'; readonly since: Millis } | { readonly kind: 'reset' };
+  /** When the running bake began. Null if the time that the wave has baked does not count. */
+  readonly bakeSince: Millis | null;
   readonly reasons: readonly Reason[];
 };
 
@@ -91,34 +91,20 @@ function keepsBaking(view: ActiveView, awaited: readonly AwaitedPod[]): boolean 
   const hasPodOnCandidate = view.answers.some(
     ({ pod, answer }) => answer.kind === 'applied' || appliedBeforeBake(pod, view),
   );
-  return hasPodOnCandidate && !awaited.some(({ pod }) => resetsBake(pod, view));
+  // A pod that has yet to get the candidate was no part of the bake, so the bake begins again. New
+  // pods and pods of the last wave are exceptions: they join the running bake.
+  const joinsBake = ({ pod }: AwaitedPod) => isLate(pod, view.rollout) || runsCandidate(pod, view);
+  return hasPodOnCandidate && (isLastWave(view.rollout) || awaited.every(joinsBake));
 }
 
 /** Waits for pods. The bake begins again when they all run the candidate. */
 export function waitAndResetBake(reason: Reason, until: Millis | null = null): Wait {
-  return { kind: 'wait', stage: 'pods', until, bake: { kind: 'reset' }, reasons: [reason] };
+  return { kind: 'wait', stage: 'pods', until, bakeSince: null, reasons: [reason] };
 }
 
 /** Waits for pods. A bake that is running goes on meanwhile. */
-export function waitAndKeepBake(
-  { rollout }: ActiveView,
-  reason: Reason,
-  until: Millis | null,
-): Wait {
-  if (rollout.kind !== 'Baking') return waitAndResetBake(reason, until);
-  const bake = { kind: 'running', since: rollout.since } as const;
-  return { kind: 'wait', stage: 'pods', until, bake, reasons: [reason] };
-}
-
-/**
- * A pod that has yet to get the candidate was no part of the bake, so the bake begins again. New
- * pods and pods of the last wave are exceptions: they join the running bake.
- */
-function resetsBake(pod: TargetPod, snapshot: Snapshot): boolean {
-  const { rollout } = snapshot;
-  const isNewPod = isLate(pod, rollout);
-  if (isNewPod || isLastWave(rollout)) return false;
-  return !runsCandidate(pod, snapshot);
+export function waitAndKeepBake(view: ActiveView, reason: Reason, until: Millis | null): Wait {
+  return { ...waitAndResetBake(reason, until), bakeSince: bakingSince(view.rollout) };
 }
 
 /**
@@ -126,7 +112,10 @@ function resetsBake(pod: TargetPod, snapshot: Snapshot): boolean {
  */
 function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
   const pods = awaited.map(({ pod }) => pod);
-  const outside = sayOutsideCauses(view, awaited);
+  const outside = awaited.filter(({ isOutside }) => isOutside).map(({ message }) => message);
+  // Lost pods are named only if the wave is waiting for no other pod.
+  const inReleases = nextInReleases(view);
+  if (awaited.length === 0 && inReleases.length === 0) outside.push(...sayLostPods(view));
   const releasing = openReleases(view).map(({ owner }) => owner);
   return (
     // Kubernetes creates no pods of the new template.
@@ -136,32 +125,19 @@ function findBlocker(view: ActiveView, awaited: readonly AwaitedPod[]): Reason |
     // The wave's pods cannot be replaced, for example because of a quota or a PodDisruptionBudget.
     whyReplacementsWait(view, { outside, next: withoutCandidate(view, awaited) }) ??
     // The same for the next pods of a release, which ignores PodDisruptionBudgets.
-    findObstacles(view, { next: nextInReleases(view) })
+    findObstacles(view, { next: inReleases })
   );
-}
-
-/** Problems that the revision cannot have caused, such as a missing node. */
-function sayOutsideCauses(view: ActiveView, awaited: readonly AwaitedPod[]): readonly string[] {
-  const ofPods = awaited.filter(({ isOutside }) => isOutside).map(({ message }) => message);
-  // Lost pods are named only if the wave is waiting for no other pod.
-  const isOnlyLostLeft = awaited.length === 0 && nextInReleases(view).length === 0;
-  return [...ofPods, ...(isOnlyLostLeft ? sayLostPods(view) : [])];
 }
 
 /** The bake goes on. The reason names the pods that are restarting, if any. */
 function sayBaking(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
   const { rollout, candidate, policy } = view;
   const restarting = awaited.filter(({ pod }) => appliedBeforeBake(pod, view));
-  if (restarting.length === 0)
-    return (
-      sayStartingApps(view, withoutCandidate(view, awaited)) ??
-      baking(candidate, rollout.wave, policy)
-    );
-  return {
-    reason: 'PodRestarting',
-    ...countWave(rollout.wave, policy),
-    text: sayAll(restarting),
-  };
+  const text = sayAll(restarting);
+  if (restarting.length > 0)
+    return { reason: 'PodRestarting', ...countWave(rollout.wave, policy), text };
+  const starting = sayStartingApps(view, withoutCandidate(view, awaited));
+  return starting ?? baking(candidate, rollout.wave, policy);
 }
 
 /** The bake has not begun. The reason names the most useful cause of the wait. */
@@ -249,12 +225,7 @@ function sayAll(awaited: readonly AwaitedPod[]): string {
  * still waiting for such a pod, the pod is in a restart that the policy allows.
  */
 function appliedBeforeBake(pod: TargetPod, snapshot: Snapshot): boolean {
-  const { rollout } = snapshot;
-  const { link, running, asked } = pod;
-  return (
-    link.kind === 'connected' &&
-    asked === null &&
-    runsCandidate(pod, snapshot) &&
-    (running?.at ?? 0) <= (bakingSince(rollout) ?? 0)
-  );
+  const isSettled = pod.link.kind === 'connected' && pod.asked === null;
+  const isBeforeBake = (pod.running?.at ?? 0) <= (bakingSince(snapshot.rollout) ?? 0);
+  return isSettled && runsCandidate(pod, snapshot) && isBeforeBake;
 }

@@ -27,8 +27,7 @@ const READINESS_GATE_MS: Millis = 90_000;
 /** The earliest time at which the open wave may pass. 0 if no probe is waited for. */
 export function probesAnswerAt(snapshot: ActiveSnapshot): Millis {
   const answerAt = (pod: TargetPod) =>
-    latest([probeFailsBy(pod), gateFailsBy(snapshot, pod)].map((at) => at ?? 0)) +
-    loadingMs(snapshot, pod);
+    Math.max(probeFailsBy(pod) ?? 0, gateFailsBy(snapshot, pod) ?? 0) + loadingMs(snapshot, pod);
   return latest(findProbedPods(snapshot).map(answerAt));
 }
 
@@ -38,10 +37,8 @@ export function sayAwaitingProbes(snapshot: ActiveSnapshot): Reason {
     (gateFailsBy(snapshot, pod) ?? 0) > (probeFailsBy(pod) ?? 0);
   if (pods.some(awaitsGate))
     return { reason: 'AwaitingReadinessGate', text: formatDuration(READINESS_GATE_MS) };
-  const longest = (timeOf: (pod: TargetPod) => Millis) =>
-    pods.reduce((most, pod) => Math.max(most, timeOf(pod)), 0);
-  const text = formatDuration(longest(({ probes }) => probes?.readiness?.failureMs ?? 0));
-  const limitMs = longest((pod) => loadingMs(snapshot, pod));
+  const text = formatDuration(latest(pods.map(({ probes }) => probes?.readiness?.failureMs ?? 0)));
+  const limitMs = latest(pods.map((pod) => loadingMs(snapshot, pod)));
   if (limitMs === 0) return { reason: 'AwaitingProbes', text };
   return { reason: 'AwaitingReloadAndProbes', limit: formatDuration(limitMs), text };
 }

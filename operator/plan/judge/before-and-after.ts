@@ -29,29 +29,15 @@ const FORGET_MS: Millis = 900_000;
  */
 export function planBaseline(snapshot: Snapshot): BaselinePlan | null {
   const { rollout, stable } = snapshot;
-  if (stable === null || !needsBaseline(snapshot)) return null;
-  const isDue = isTimeToTakeBaseline(snapshot);
-  const pods = isDue ? controlPods(snapshot) : [];
-  return { stable, rollout: rollout.number, pods, isEarly: isDue && !reachesAllPods(snapshot) };
-}
-
-function needsBaseline(snapshot: Snapshot): boolean {
-  const { rollout } = snapshot;
-  if (errorsGateName(snapshot) === undefined || currentRestart(rollout) !== null) return false;
+  if (errorsGateName(snapshot) === undefined || currentRestart(rollout) !== null) return null;
   // After the rollout, the baseline is kept for the recheck and for a second try.
-  return isActive(rollout) || findDoubtfulFailure(snapshot) !== undefined;
-}
-
-/** The open wave takes the first or the last pods off stable, and the gate will judge its bake. */
-function isTimeToTakeBaseline(snapshot: Snapshot): boolean {
-  if (snapshot.rollout.kind !== 'Rolling') return false;
-  const isFirstOrLast = snapshot.rollout.wave === 0 || reachesAllPods(snapshot);
-  return isFirstOrLast && openBakeMs(snapshot) >= MIN_JUDGED_BAKE_MS;
-}
-
-/** A wave of 100% would add no pod to the open one. */
-function reachesAllPods(snapshot: Snapshot): boolean {
-  return !reachesFurther(snapshot, ALL_AT_ONCE);
+  const isNeeded = isActive(rollout) || findDoubtfulFailure(snapshot) !== undefined;
+  if (stable === null || !isNeeded) return null;
+  const kept = { stable, rollout: rollout.number, pods: [], isEarly: false };
+  if (rollout.kind !== 'Rolling' || openBakeMs(snapshot) < MIN_JUDGED_BAKE_MS) return kept;
+  // The baseline is taken when the open wave takes the first or the last pods off stable.
+  const isEarly = reachesFurther(snapshot, ALL_AT_ONCE);
+  return rollout.wave === 0 || !isEarly ? { ...kept, pods: controlPods(snapshot), isEarly } : kept;
 }
 
 /** Measures the pods that have gone back. Null if there is nothing to find out. */

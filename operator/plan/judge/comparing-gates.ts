@@ -41,9 +41,11 @@ export function judgeComparison(
   gate: Gate,
   measurements: readonly Measurement[],
 ): GateVerdict {
-  const { leaderSince, now } = view;
+  const { leaderSince, rollout, now } = view;
   const verdict = judgeLastComparison(view, gate, measurements);
-  if (verdict.kind !== 'pass' || !mustMeasureAgain(view)) return verdict;
+  // The measurements were lost with the last leader. They are taken again if pods are on stable.
+  const hasLeaderChangedInBake = leaderSince > (bakingSince(rollout) ?? now);
+  if (verdict.kind !== 'pass' || !hasLeaderChangedInBake || isOnAllPods(view)) return verdict;
   const mayEndEarly = findOpenWave(view)?.minBakeMs !== undefined;
   if (mayEndEarly && lastComparison(measurements)?.hasSeenEnough) return verdict;
 
@@ -54,12 +56,6 @@ export function judgeComparison(
   const until = leaderSince + openBakeMs(view);
   if (now < until) return { ...waiting, until };
   return measurements.length === 0 ? waiting : verdict;
-}
-
-/** The measurements were lost with the last leader, and pods on stable are left to compare with. */
-function mustMeasureAgain(view: View): boolean {
-  const hasLeaderChangedInBake = view.leaderSince > (bakingSince(view.rollout) ?? view.now);
-  return hasLeaderChangedInBake && !isOnAllPods(view);
 }
 
 function judgeLastComparison(
@@ -114,23 +110,13 @@ function gathersEvidenceUntil(view: View, gate: Gate, last: ComparisonVerdict): 
   const lagMs = gate.kind === 'values' ? SCRAPE_LAG_MS : 0;
   const since = watchedSince(view) + lagMs;
   if (last.state === 'rising') return since + 2 * openBakeMs(view);
-  const waitsForWarmUp = last.state === 'suspect' && !canSecondTryDecide(view, gate, last);
-  return waitsForWarmUp ? since + longestComparisonMs(view) : null;
-}
-
-/**
- * Whether a second try, running or yet to come, can tell real errors from a warm-up. That takes a
- * fresh pod on stable. A metrics gate reads no pod directly, and `isAgainstBefore` means that no
- * pod is left on stable (see before-and-after.ts).
- */
-function canSecondTryDecide(
-  view: View,
-  gate: Gate,
-  { isAgainstBefore }: ComparisonVerdict,
-): boolean {
-  if (gate.kind === 'values' || isAgainstBefore) return false;
-  const isSecondTry = view.rollout.startedBy?.kind === 'SecondTry';
-  return isSecondTry || wouldGetSecondTry(view);
+  if (last.state !== 'suspect') return null;
+  // A second try, running or yet to come, can tell real errors from a warm-up. That takes a fresh
+  // pod on stable. A metrics gate reads no pod directly, and `isAgainstBefore` means that no pod is
+  // left on stable (see before-and-after.ts).
+  const readsStablePods = gate.kind !== 'values' && !last.isAgainstBefore;
+  const hasSecondTry = view.rollout.startedBy?.kind === 'SecondTry' || wouldGetSecondTry(view);
+  return readsStablePods && hasSecondTry ? null : since + longestComparisonMs(view);
 }
 
 export function longestComparisonMs(view: View): Millis {

@@ -19,6 +19,7 @@ import {
   lastReadyAt,
   podsHealthyBefore,
   reloadsInPlace,
+  restartsAfterReady,
   runsCandidate,
   runsStable,
   UNREADY_MS,
@@ -48,12 +49,21 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
   // Pods that reload are rolled back first, and compared afterwards: see other-cause.ts.
   if (failed.every(reloadsInPlace)) return { kind: 'fail', failure };
 
-  const { total, unhealthy } = countStablePeers(snapshot, failed);
-  if (total === 0) return weighWithoutPeers(snapshot, failure, failed, answers);
+  // The peers are the pods on stable in the workloads of the failed pods.
+  const names = new Set(failed.map(({ owner }) => owner));
+  const owners = snapshot.owners.filter(({ name }) => names.has(name));
+  const peers = podsHealthyBefore(snapshot).filter(
+    (pod) => names.has(pod.owner) && runsStable(pod, snapshot),
+  );
+  // A detached pod has left its ReplicaSet, and serves on stable until its successor is Ready.
+  const total = owners.reduce((sum, { detached }) => sum + detached.length, peers.length);
+  if (total === 0) return weighWithoutPeers(snapshot, answers, owners);
+  const healthyPeers = peers.filter((pod) => !hasBecomeUnhealthy(snapshot, pod));
+  const healthy = owners.reduce((sum, it) => sum + it.detachedReady, healthyPeers.length);
 
   const failureRateOnCandidate = failed.length / answers.length;
-  const failsOnStableToo = unhealthy / total >= failureRateOnCandidate / 2;
-  const health = `${total - unhealthy} of ${total} pods on stable are healthy`;
+  const failsOnStableToo = (total - healthy) / total >= failureRateOnCandidate / 2;
+  const health = `${healthy} of ${total} pods on stable are healthy`;
   if (!failsOnStableToo) return { kind: 'fail', failure: appendToMessage(failure, health) };
   return { kind: kindInDoubt(snapshot), failure: appendToMessage(failure, `but only ${health}`) };
 }
@@ -61,21 +71,22 @@ export function weighFailures(snapshot: Snapshot, answers: readonly AnsweredPod[
 /** There is no comparable pod on stable, as in the last wave or with a single replica. */
 function weighWithoutPeers(
   snapshot: Snapshot,
-  failure: Failure,
-  failed: readonly TargetPod[],
   answers: readonly AnsweredPod[],
+  owners: readonly Owner[],
 ): Evidence {
-  const replicas = findOwners(snapshot, failed).reduce((sum, { wanted }) => sum + wanted, 0);
+  const failure = failureOfAnswers(answers);
+  const replicas = owners.reduce((sum, { wanted }) => sum + wanted, 0);
+  const goesInWaves = [snapshot.rollout, ...openReleases(snapshot)].every((it) => !it.noWaves);
   // Nothing can be compared, so the edit gets a second try if that is safe. It is not safe if it
   // would stop the workload's only pod again, or all pods because there are no waves.
-  const isSecondTrySafe = replicas > 1 && goesInWaves(snapshot);
+  const isSecondTrySafe = replicas > 1 && goesInWaves;
   // A second try would repeat an outage. other-cause.ts allows it if the rollback is no cure.
   const onCandidate = answers.map(({ pod }) => pod).filter((pod) => runsCandidate(pod, snapshot));
   if (isSecondTrySafe && keepCrashing(onCandidate, replicas)) {
     const refusal = appendToMessage(failure, 'the crashes began with this change');
     return { kind: 'fail', failure: { ...refusal, reason: 'PodRestarted' } };
   }
-  const isInDoubt = isSecondTrySafe && !cannotStartFromZero(snapshot, failed);
+  const isInDoubt = isSecondTrySafe && !cannotStartFromZero(snapshot, answers);
   return {
     kind: isInDoubt ? kindInDoubt(snapshot) : 'fail',
     failure: appendToMessage(failure, 'there is no other pod to compare it with'),
@@ -87,12 +98,10 @@ function weighWithoutPeers(
  * the same election twice. Pods that crashed together and serve again needed no rollback.
  */
 function keepCrashing(pods: readonly TargetPod[], replicas: number): boolean {
-  const restartsOf = ({ startedAt, pin }: TargetPod) =>
-    startedAt.filter((at) => at > (pin?.firstReadyAt ?? Infinity));
   const crashed = pods
     .filter(wasEverReady)
-    .filter((pod) => isCrashing(pod) || restartsOf(pod).length > 0);
-  const restarts = crashed.flatMap(restartsOf);
+    .filter((pod) => isCrashing(pod) || restartsAfterReady(pod).length > 0);
+  const restarts = crashed.flatMap(restartsAfterReady);
   const crashes = restarts.length + crashed.filter(isCrashing).length;
   if (crashes < 2 || crashed.length < Math.min(2, replicas / 2)) return false;
   const wasOneMoment = latest(restarts) - (earliest(restarts) ?? 0) < ONE_MOMENT_MS;
@@ -103,10 +112,11 @@ function keepCrashing(pods: readonly TargetPod[], replicas: number): boolean {
  * No pod has started on an edit that came at zero replicas, and no other workload was starting
  * beside them. The edit fails now, because the workload may be at zero again before a second try.
  */
-function cannotStartFromZero(snapshot: Snapshot, failed: readonly TargetPod[]): boolean {
+function cannotStartFromZero(snapshot: Snapshot, answers: readonly AnsweredPod[]): boolean {
   const { rollout, pods } = snapshot;
   if (!isActive(rollout) || !rollout.isAtZero || pods.some(wasEverReady)) return false;
-  return !failed.some((pod) => mayAwaitNeighbour(snapshot, pod, pod.bornAt));
+  const failed = answers.filter(({ answer }) => answer.kind === 'failed');
+  return !failed.some(({ pod }) => mayAwaitNeighbour(snapshot, pod, pod.bornAt));
 }
 
 /** `undecided` leads to one more try, so the last try fails instead. */
@@ -114,42 +124,16 @@ function kindInDoubt({ rollout }: Snapshot): Evidence['kind'] {
   return causeOf(rollout).isLastTry ? 'fail' : 'undecided';
 }
 
-/** Counts the pods on stable in the workloads of the failed pods. */
-function countStablePeers(snapshot: Snapshot, failed: readonly TargetPod[]) {
-  const startedAt = snapshot.rollout.startedAt ?? 0;
-  const names = new Set(failed.map(({ owner }) => owner));
-  const peers = podsHealthyBefore(snapshot).filter(
-    (pod) => names.has(pod.owner) && runsStable(pod, snapshot),
-  );
-  const unhealthy = peers.filter((pod) => isUnhealthySince(snapshot, pod, startedAt));
-  const counts = { total: peers.length, unhealthy: unhealthy.length };
-  for (const owner of findOwners(snapshot, failed)) {
-    // A detached pod has left its ReplicaSet, and serves on stable until its successor is Ready.
-    counts.total += owner.detached.length;
-    counts.unhealthy += owner.detached.length - owner.detachedReady;
-  }
-  return counts;
-}
-
-/** The pod has restarted too often after `since`, or is unready and not merely starting. */
-function isUnhealthySince({ policy, now }: Snapshot, pod: TargetPod, since: Millis): boolean {
+/** The pod has restarted too often in this rollout, or is unready and not merely starting. */
+function hasBecomeUnhealthy({ policy, rollout, now }: Snapshot, pod: TargetPod): boolean {
   const { pin, startedAt } = pod;
+  const since = rollout.startedAt ?? 0;
   // For a pod that is replaced, restarts before it was first Ready are part of its start.
   const restarts = startedAt.filter((at) => isSince(at, since) && at > (pin?.firstReadyAt ?? 0));
   if (restarts.length > policy.restarts) return true;
   if (isServing(pod)) return false;
   const isStarting = !reloadsInPlace(pod) && !hasLostReadiness(pod) && !isCrashing(pod);
   return !isStarting || now >= graceEndsAt(pod, policy);
-}
-
-function findOwners({ owners }: Snapshot, pods: readonly TargetPod[]): readonly Owner[] {
-  const names = new Set(pods.map(({ owner }) => owner));
-  return owners.filter(({ name }) => names.has(name));
-}
-
-function goesInWaves(snapshot: Snapshot): boolean {
-  const open = openReleases(snapshot);
-  return snapshot.rollout.noWaves === null && open.every(({ noWaves }) => noWaves === null);
 }
 
 /**

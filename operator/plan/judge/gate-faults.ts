@@ -33,7 +33,11 @@ export function judgeFaults(
     .filter(({ kind }) => kind !== 'unknown')
     .map((measurement) => faultIn(gate, measurement, view));
   const fault = faults.at(-1) ?? null;
-  if (fault === null) return judgeWithoutFault(view, gate, last);
+  if (fault === null) {
+    if (hasNoValues(last)) return unjudged(gate, 'not judged: its query has no data');
+    const missing = whyIncomplete(last, canaryPods(view));
+    return missing === null ? verdictOf(gate, 'pass', 'passed') : verdictOf(gate, 'wait', missing);
+  }
   if (gate.kind === 'values' && gate.noData === 'Pause' && hasNoValues(last))
     return verdictOf(gate, 'pause', `${fault}: fix the gate, promote or abort`);
   // Counts the faults after the last good measurement: 2 for [bad, null, bad, bad].
@@ -42,12 +46,6 @@ export function judgeFaults(
   return consecutiveFaults >= faultsToFail
     ? verdictOf(gate, 'fail', fault)
     : verdictOf(gate, 'wait', 'its last measurement failed');
-}
-
-function judgeWithoutFault(view: View, gate: Gate, last: Measurement): GateVerdict {
-  if (hasNoValues(last)) return unjudged(gate, 'not judged: its query has no data');
-  const missing = whyIncomplete(last, canaryPods(view));
-  return missing === null ? verdictOf(gate, 'pass', 'passed') : verdictOf(gate, 'wait', missing);
 }
 
 /** Why the measurement fails the gate. Null if it passes, or is unknown. */
@@ -70,20 +68,16 @@ export function faultIn(
       const allowed = Math.min(allowedFailures(policy.maxFailures, asked.length), allButOne);
       return wrong.length > allowed ? sentence(wrong.map(({ message }) => message)) : null;
     }
-    case 'values':
-      return gate.kind === 'values' ? faultInValues(gate, measurement.values) : null;
+    case 'values': {
+      if (gate.kind !== 'values') return null;
+      const { values } = measurement;
+      if (values.length === 0) return gate.noData === 'Pass' ? null : 'its query has no data';
+      const above = values.find((value) => value > (gate.max ?? Infinity));
+      if (above !== undefined) return `${above} is above ${gate.max}`;
+      const below = values.find((value) => value < (gate.min ?? -Infinity));
+      return below === undefined ? null : `${below} is below ${gate.min}`;
+    }
   }
-}
-
-function faultInValues(
-  { min, max, noData }: Gate & { readonly kind: 'values' },
-  values: readonly number[],
-): string | null {
-  if (values.length === 0) return noData === 'Pass' ? null : 'its query has no data';
-  const above = max === null ? undefined : values.find((value) => value > max);
-  if (above !== undefined) return `${above} is above ${max}`;
-  const below = min === null ? undefined : values.find((value) => value < min);
-  return below === undefined ? null : `${below} is below ${min}`;
 }
 
 /**

@@ -1,36 +1,34 @@
 /** Sums up the gates of a wave that has passed, for the wave's record in the status. */
 
 import { type FindingCode, rankByFinding } from '../../../lib/model/findings.ts';
-import type { GateVerdict } from '../../../lib/model/situation.ts';
 import { sayVerdict } from '../../../lib/model/words.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { bakingSince, LISTED_MESSAGE_MAX, type View } from '../state/index.ts';
 import { openBakeMs } from '../waves/index.ts';
 import { judgeGates } from './measured-gates.ts';
-import { lastComparisons, MIN_JUDGED_BAKE_MS, measurementsOf } from './measurements.ts';
+import {
+  isErrorsGate,
+  lastComparisons,
+  MIN_JUDGED_BAKE_MS,
+  measurementsOf,
+} from './measurements.ts';
 
 /** What the gates saw in this bake. Undefined if the wave had no bake of its own. */
 export function sayGates(view: View): string | undefined {
   const { policy } = view;
   if (policy.gates.length === 0 || !hadOwnBake(view)) return undefined;
-  const verdicts = judgeGates(view).map((verdict) => explainShortBake(view, verdict));
+  // If the bake is too short for the gate `errors` to have a result, the message says so.
+  const isShort = openBakeMs(view) < MIN_JUDGED_BAKE_MS;
+  const verdicts = judgeGates(view).map((verdict) => {
+    const isTooShort = isShort && verdict.isUnjudged && isErrorsGate(view, verdict);
+    return isTooShort ? { ...verdict, message: 'not judged: the bake is too short' } : verdict;
+  });
   return cut(verdicts.map(sayVerdict).join('; '), LISTED_MESSAGE_MAX);
 }
 
 /** The most serious finding of the gates in this bake. */
 export function findWaveFinding(view: View): FindingCode | undefined {
   return hadOwnBake(view) ? rankByFinding(lastComparisons(view))[0]?.finding : undefined;
-}
-
-/** If the bake is too short for the gate `errors` to have a result, the message says so. */
-function explainShortBake(view: View, verdict: GateVerdict): GateVerdict {
-  const isErrorsGate = view.policy.gates.some(
-    ({ kind, name }) => kind === 'errors' && name === verdict.gate,
-  );
-  const isTooShort = isErrorsGate && openBakeMs(view) < MIN_JUDGED_BAKE_MS;
-  return verdict.isUnjudged && isTooShort
-    ? { ...verdict, message: 'not judged: the bake is too short' }
-    : verdict;
 }
 
 /**

@@ -20,7 +20,7 @@ import {
   sentence,
 } from '../../../lib/model/words.ts';
 import { reloadsInPlace } from '../pods/index.ts';
-import { type ActiveView, type AnsweredPod, bakingSince, isPromoted } from '../state/index.ts';
+import { type ActiveView, bakingSince, isPromoted } from '../state/index.ts';
 import {
   affordableBakeMs,
   makesUpForShortBakes,
@@ -44,12 +44,9 @@ export function judgeBake(
   const bakeMs = Math.min(openBakeMs(view), sufficientBakeMs(view, since), affordableBakeMs(view));
   const plannedEnd = since + bakeMs + extraBakeMs(view);
   const endsAt = Math.max(plannedEnd, probesAnswerAt(view));
-  const wait = {
-    kind: 'wait',
-    stage: 'bake',
-    bake: { kind: 'running', since },
-    reasons: [explainBake(view, endsAt), ...(endsAt > plannedEnd ? [sayAwaitingProbes(view)] : [])],
-  } as const;
+  const awaitsProbes = endsAt > plannedEnd ? [sayAwaitingProbes(view)] : [];
+  const reasons = [explainBake(view, endsAt), ...awaitsProbes];
+  const wait = { kind: 'wait', stage: 'bake', bakeSince: since, reasons } as const;
   if (now < endsAt) return { ...wait, until: endsAt };
 
   // Gates are measured only in the state Baking, which a bake of 0 s would never enter. Returning
@@ -61,9 +58,13 @@ export function judgeBake(
 
   if (gates.every(({ kind }) => kind === 'pass')) return { kind: 'pass' };
   const unmeasurable = gates.filter(({ kind }) => kind === 'pause' || kind === 'unknown');
-  if (unmeasurable.length > 0)
-    return { ...wait, until: null, reasons: sayUnmeasurable(unmeasurable) };
-  return { ...wait, until: earliest(gates.map((gate) => gate.until ?? null)) };
+  if (unmeasurable.length === 0)
+    return { ...wait, until: earliest(gates.map((gate) => gate.until ?? null)) };
+  const unknown: Reason[] = [
+    { reason: 'GateUnknown', text: sentence(unmeasurable.map(sayVerdict)) },
+  ];
+  if (gates.some(({ kind }) => kind === 'pause')) unknown.push({ reason: 'AwaitingGateFix' });
+  return { ...wait, until: null, reasons: unknown };
 }
 
 function explainBake(view: ActiveView, endsAt: Millis): Reason {
@@ -78,12 +79,6 @@ function explainBake(view: ActiveView, endsAt: Millis): Reason {
   return { reason: 'Watching', revision: candidate, at, text: sayShortBakes(rollout.waves) };
 }
 
-function sayUnmeasurable(gates: readonly GateVerdict[]): readonly Reason[] {
-  const reason: Reason = { reason: 'GateUnknown', text: sentence(gates.map(sayVerdict)) };
-  const needsPerson = gates.some(({ kind }) => kind === 'pause');
-  return needsPerson ? [reason, { reason: 'AwaitingGateFix' }] : [reason];
-}
-
 /** The one failed pod that the last bake tolerates, or null. */
 export function findSingleFailure({ rollout, answers }: ActiveView): TargetPod | null {
   if (rollout.kind !== 'Baking' || !isLastWave(rollout)) return null;
@@ -91,16 +86,13 @@ export function findSingleFailure({ rollout, answers }: ActiveView): TargetPod |
   // Pods that reload go back without being replaced, so a rollback costs little there.
   if (failed === undefined || another !== undefined || reloadsInPlace(failed.pod)) return null;
   // A StatefulSet's pods have different roles. An edit may crash only its primary.
-  const crashesInStatefulSet = failed.pod.ordinal !== undefined && hasFailedByRestart(failed);
-  if (crashesInStatefulSet) return null;
+  const { answer } = failed;
+  const hasCrashed = answer.kind === 'failed' && answer.failure.reason === 'PodRestarted';
+  if (hasCrashed && failed.pod.ordinal !== undefined) return null;
   const healthy = answers.filter(
     ({ pod, answer }) => pod.owner === failed.pod.owner && answer.kind === 'applied',
   );
   return healthy.length >= MIN_HEALTHY_PODS ? failed.pod : null;
-}
-
-function hasFailedByRestart({ answer }: AnsweredPod): boolean {
-  return answer.kind === 'failed' && answer.failure.reason === 'PodRestarted';
 }
 
 /**

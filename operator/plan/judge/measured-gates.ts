@@ -75,11 +75,8 @@ function allowForUrgency(view: View, gate: Gate, verdict: GateVerdict): GateVerd
   const mayBeOutage = verdict.kind === 'fail' && gate.kind !== 'errors' && !isRejection;
   const isStableUnknown = view.rollout.wave === 0 && isOnAllPods(view);
   if (!mayBeOutage || !isStableUnknown) return verdict;
-  return verdictOf(
-    gate,
-    'pause',
-    `${verdict.message}, and no pod is left on stable to compare with`,
-  );
+  const message = `${verdict.message}, and no pod is left on stable to compare with`;
+  return verdictOf(gate, 'pause', message);
 }
 
 /** The rollout records these names, because the last wave has no pods on stable to ask. */
@@ -89,13 +86,10 @@ export function findSkippedGates(view: ActiveView): readonly string[] {
   const failing = policy.gates
     .filter((gate) => failsOnBothSides(view, gate))
     .map(({ name }) => name);
-  if (failsReadinessAnyway(view)) failing.push(READINESS_GATE);
+  // No pod was Ready before the edit. If pods are replaced, each new one must still get Ready.
+  const wasAllDown = areAllPodsDown(view) && podsHealthyBefore(view).length === 0;
+  if (wasAllDown && !view.replacesPods) failing.push(READINESS_GATE);
   return [...new Set([...rollout.skippedGates, ...failing])];
-}
-
-/** No pod was Ready before the edit. If pods are replaced, each new one must still get Ready. */
-function failsReadinessAnyway(view: ActiveView): boolean {
-  return !view.replacesPods && areAllPodsDown(view) && podsHealthyBefore(view).length === 0;
 }
 
 function failsOnBothSides(view: View, gate: Gate): boolean {

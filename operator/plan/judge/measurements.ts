@@ -2,12 +2,18 @@
  * Looks up what the gates have measured in this bake, and the two groups of pods that they compare.
  */
 
-import type { Measurement, Millis, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import type {
+  GateVerdict,
+  Measurement,
+  Millis,
+  TargetPod,
+  Uid,
+} from '../../../lib/model/situation.ts';
 import {
   listSpares,
   runsCandidate,
   runsOrIsAskedFor,
-  runsStable,
+  stablePods,
   startedPods,
 } from '../pods/index.ts';
 import { bakingSince, type Snapshot, type View } from '../state/index.ts';
@@ -57,12 +63,9 @@ export function canaryPods(view: View): readonly TargetPod[] {
  * detached pods that still serve on stable (see pods/spare.ts).
  */
 export function controlPods(snapshot: Snapshot): readonly Uid[] {
-  const { pods, stable } = snapshot;
-  if (stable === null) return [];
-  const hasOpenAssignment = ({ asked }: TargetPod) => asked !== null;
-  const onStable = startedPods(pods).filter(
-    (pod) => runsStable(pod, snapshot) && !hasOpenAssignment(pod),
-  );
+  if (snapshot.stable === null) return [];
+  // A pod with an open assignment may be leaving stable.
+  const onStable = stablePods(snapshot).filter(({ asked }) => asked === null);
   return [...onStable.map(({ uid }) => uid), ...listSpares(snapshot)];
 }
 
@@ -71,4 +74,8 @@ export function isOnAllPods(snapshot: Snapshot): boolean {
   const { pods, candidate } = snapshot;
   if (listSpares(snapshot).length > 0) return false;
   return candidate !== null && startedPods(pods).every((pod) => runsOrIsAskedFor(pod, candidate));
+}
+
+export function isErrorsGate({ policy }: Snapshot, { gate }: GateVerdict): boolean {
+  return policy.gates.some(({ kind, name }) => kind === 'errors' && name === gate);
 }

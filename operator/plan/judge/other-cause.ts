@@ -20,7 +20,8 @@ import {
   isSince,
   podsHealthyBefore,
   reloadsInPlace,
-  runsStable,
+  restartsAfterReady,
+  stablePods,
   startedPods,
   UNREADY_MS,
   wasEverReady,
@@ -45,10 +46,8 @@ export function findOtherCause(snapshot: Snapshot): Failure | null {
     : podsToCompare(snapshot);
   const readyCount = compared.filter((pod) => pod.ready && !hasCrashedOnStable(pod)).length;
   if (compared.length === 0 || readyCount > compared.length / 2) return null;
-  return appendToMessage(
-    failure,
-    `but only ${readyCount} of ${compared.length} pods on stable are healthy`,
-  );
+  const health = `but only ${readyCount} of ${compared.length} pods on stable are healthy`;
+  return appendToMessage(failure, health);
 }
 
 /**
@@ -56,10 +55,10 @@ export function findOtherCause(snapshot: Snapshot): Failure | null {
  * had older pods to compare with, or if a second try would stop all pods again.
  */
 function findSuccessors(snapshot: Snapshot, { reason, at }: Quarantined): readonly TargetPod[] {
-  const { pods, workloads, rollout } = snapshot;
+  const { workloads, rollout } = snapshot;
   const replicas = workloads.reduce((sum, { wanted }) => sum + wanted, 0);
   if (reason !== 'PodRestarted' || replicas < 2 || rollout.noWaves !== null) return [];
-  const onStable = startedPods(pods).filter((pod) => runsStable(pod, snapshot));
+  const onStable = stablePods(snapshot);
   if (!onStable.every(({ bornAt }) => isSince(bornAt, at))) return [];
   const failsWithoutExit = (pod: TargetPod) =>
     pod.pin?.exits === undefined && isFailing(pod, snapshot);
@@ -71,9 +70,9 @@ function findSuccessors(snapshot: Snapshot, { reason, at }: Quarantined): readon
  * apps exit once, for example because their mesh's proxy is not up yet.
  */
 function hasCrashedOnStable(pod: TargetPod): boolean {
-  const { pin, startedAt } = pod;
+  const { pin } = pod;
   if (pin?.exits === undefined) return false;
-  const hasRestartedAfterReady = startedAt.some((at) => at > (pin.firstReadyAt ?? Infinity));
+  const hasRestartedAfterReady = restartsAfterReady(pod).length > 0;
   return pin.exits > 1 || hasRestartedAfterReady || (wasEverReady(pod) && isCrashing(pod));
 }
 

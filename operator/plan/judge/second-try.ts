@@ -71,10 +71,20 @@ export function describeSecondTry({ rollout, policy }: Snapshot, failure: Quaran
   return { kind: 'SecondTry', firstBakeMs: Math.min(1000 * seconds, limitMs) };
 }
 
-/** When the second try is due. Null while at least half of the pods are not Ready. */
+/**
+ * When the second try is due. Null while at least half of the pods are not Ready. Pods that were
+ * unhealthy before the rollout, such as standbys, do not count.
+ */
 export function secondTryAt(snapshot: Snapshot): Millis | null {
-  const since = healthySince(snapshot);
-  return since === null ? null : since + secondTryDelayMs(snapshot);
+  const pods = podsHealthyBefore(snapshot);
+  const unhealthy = pods.filter((pod) => !isServing(pod));
+  if (unhealthy.length > 0 && unhealthy.length >= pods.length / 2) return null;
+  // The wait for a pod ends when it is Ready, or has been unready for `MAX_WAIT_FOR_POD_MS`.
+  const waitEnds = pods.map((pod) =>
+    isServing(pod) ? lastReadyAt(pod) : (pod.unreadySince ?? pod.bornAt) + MAX_WAIT_FOR_POD_MS,
+  );
+  const failedAt = snapshot.quarantined.at(-1)?.at ?? 0;
+  return latest([failedAt, ...waitEnds]) + secondTryDelayMs(snapshot);
 }
 
 /** How long the pods have to be Ready after the failure. */
@@ -84,20 +94,4 @@ export function secondTryDelayMs({ quarantined, policy }: Snapshot): Millis {
   // can then compare two pods that are both warming up: see suspected-edits.ts.
   if (quarantined.at(-1)?.reason === 'Suspected') return 0;
   return Math.max(UNREADY_MS, policy.waves[0]?.bakeMs ?? 0);
-}
-
-/**
- * The time from which all pods count as healthy. Null if at least half of them are not Ready. Pods
- * that were unhealthy before the rollout, such as standbys, do not count.
- */
-function healthySince(snapshot: Snapshot): Millis | null {
-  const pods = podsHealthyBefore(snapshot);
-  const unhealthy = pods.filter((pod) => !isServing(pod));
-  if (unhealthy.length > 0 && unhealthy.length >= pods.length / 2) return null;
-  // The wait for a pod ends when it is Ready, or has been unready for `MAX_WAIT_FOR_POD_MS`.
-  const waitEnds = pods.map((pod) =>
-    isServing(pod) ? lastReadyAt(pod) : (pod.unreadySince ?? pod.bornAt) + MAX_WAIT_FOR_POD_MS,
-  );
-  const failedAt = snapshot.quarantined.at(-1)?.at ?? 0;
-  return latest([failedAt, ...waitEnds]);
 }

@@ -50,13 +50,10 @@ export function withShortestBakes(waves: Policy['waves'], podCount: number) {
 }
 
 function needsWholeBake(view: ActiveView): boolean {
-  return countFleet(view) >= LARGE_FLEET_PODS || hasFailedBefore(view) || wouldLateFaultStay(view);
-}
-
-/** A StatefulSet or DaemonSet cannot create pods of its old spec, once the last one is gone. */
-function wouldLateFaultStay(view: ActiveView): boolean {
+  // A StatefulSet or DaemonSet cannot create pods of its old spec, once the last one is gone.
   const losesOldSpec = openReleases(view).some((it) => !it.keepsOldTemplate && !it.isSameSpec);
-  return losesOldSpec || view.policy.onFailure === 'Pause';
+  const wouldLateFaultStay = losesOldSpec || view.policy.onFailure === 'Pause';
+  return countFleet(view) >= LARGE_FLEET_PODS || hasFailedBefore(view) || wouldLateFaultStay;
 }
 
 /** The replicas, without the extra pods of a rolling update. */

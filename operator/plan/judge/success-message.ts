@@ -28,13 +28,11 @@ function sayChecks(view: ActiveView): string {
     return `${pods} became Ready; no bake and no gate ran, since ${NO_WAVES[rollout.noWaves].words}`;
   if (promoter !== null)
     return `${pods} became Ready; ${promoter} skipped the last bake and its gates`;
+  const skipped = rollout.skippedGates.map(
+    (gate) => `gate ${gate} was skipped, since it failed on stable, too`,
+  );
   if (rollout.isUrgent)
-    return [
-      `${pods} got it; bakes were skipped, since the edit was urgent`,
-      ...rollout.skippedGates.map(
-        (name) => `gate ${name} was skipped, since it failed on stable, too`,
-      ),
-    ].join('; ');
+    return [`${pods} got it; bakes were skipped, since the edit was urgent`, ...skipped].join('; ');
   if (rollout.isCure)
     return `${pods} became Ready; bakes were skipped, since pods on stable were failing`;
 
@@ -43,23 +41,18 @@ function sayChecks(view: ActiveView): string {
   const bakeMs = Math.max(openBakeMs(view), wholeMsUntil(probesAnswerAt(view)));
   const baked = formatDuration(Math.min(bakeMs, wholeMsUntil(now)));
   const hasSeenErrors = rollout.waves.some(({ finding }) => finding === 'MoreErrors');
+  const isBlind = wasRolloutBlind(view) && !hasSeenErrors;
+  // The next template may end the last bake before its gates have a result: see early-success.ts.
+  const gates = rollout.kind === 'Baking' ? judgeGates(view) : [];
+  const unfinished = gates.filter(({ kind }) => kind === 'wait').map(({ gate }) => gate);
   return [
     `${pods} stayed Ready for ${baked}`,
-    ...(wasRolloutBlind(view) && !hasSeenErrors
-      ? ['no gate saw enough requests to tell whether they fail']
-      : []),
+    ...(isBlind ? ['no gate saw enough requests to tell whether they fail'] : []),
     ...sayGatesOfWaves(rollout.waves),
-    ...sayUnfinishedGates(view),
+    ...unfinished.map(
+      (gate) => `the next change came before gate ${gate} had judged the last wave`,
+    ),
   ].join('; ');
-}
-
-/** The next template may end the last bake before its gates have a result: see early-success.ts. */
-function sayUnfinishedGates(view: ActiveView): readonly string[] {
-  const { rollout } = view;
-  if (rollout.kind !== 'Baking') return [];
-  return judgeGates(view)
-    .filter(({ kind }) => kind === 'wait')
-    .map(({ gate }) => `the next change came before gate ${gate} had judged the last wave`);
 }
 
 /**

@@ -10,7 +10,7 @@ import type { GateVerdict, Measure } from '../../../lib/model/situation.ts';
 import { canRollBack, openReleases } from '../releases/index.ts';
 import { causeOf, type View } from '../state/index.ts';
 import { freshPods } from '../waves/index.ts';
-import { canaryPods } from './measurements.ts';
+import { canaryPods, isErrorsGate } from './measurements.ts';
 
 /** `WorseThanBefore`: the pods were compared with their own past. */
 export function reasonOfFailedGates(
@@ -24,9 +24,7 @@ export function reasonOfFailedGates(
   if (mayTryAgain && failed.every(({ isRejection }) => isRejection)) return 'Undecided';
   if (failed.every(({ isAgainstBefore }) => isAgainstBefore)) return 'WorseThanBefore';
   // However clear the errors are, a warm-up may be their cause.
-  const hasOnlyErrorsGateFailed = failed.every(({ gate }) =>
-    view.policy.gates.some(({ kind, name }) => name === gate && kind === 'errors'),
-  );
+  const hasOnlyErrorsGateFailed = failed.every((verdict) => isErrorsGate(view, verdict));
   return hasOnlyErrorsGateFailed && wouldGetSecondTry(view) ? 'Suspected' : 'GateFailed';
 }
 

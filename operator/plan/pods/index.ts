@@ -26,6 +26,7 @@ export {
   isYetToServe,
   lastReadyAt,
   podsHealthyBefore,
+  restartsAfterReady,
   UNREADY_MS,
   wasEverReady,
   wasOnceReady,

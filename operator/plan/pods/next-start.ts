@@ -28,17 +28,13 @@ export function sayNextStart(
   waiting: readonly TargetPod[],
 ): Reason | null {
   const { rollout, candidate } = snapshot;
-  if (!isNextStart(snapshot)) return null;
   const isRestart = currentRestart(rollout) !== null;
-  if (isRestart || waiting.length === 0) return null;
+  if (!isNextStart(snapshot) || isRestart || waiting.length === 0) return null;
   // `blocked` says why we must not replace the pod.
   const needsPerson = (pod: TargetPod) => pod.pin?.blocked != null && !runsCandidate(pod, snapshot);
   if (!waiting.every(needsPerson)) return null;
-  return {
-    reason: 'AwaitingNextStart',
-    revision: candidate,
-    names: firstNames(waiting.map(({ name }) => name)),
-  };
+  const names = firstNames(waiting.map(({ name }) => name));
+  return { reason: 'AwaitingNextStart', revision: candidate, names };
 }
 
 /**

@@ -126,3 +126,8 @@ export function wasUnhealthyBefore(pod: TargetPod, startedAt: Millis): boolean {
 export function podsHealthyBefore({ pods, rollout }: Snapshot): readonly TargetPod[] {
   return startedPods(pods).filter((pod) => !wasUnhealthyBefore(pod, rollout.startedAt ?? 0));
 }
+
+/** The restarts of a pod that is replaced, without those that follow a failed first start. */
+export function restartsAfterReady({ pin, startedAt }: TargetPod): readonly Millis[] {
+  return startedAt.filter((at) => at > (pin?.firstReadyAt ?? Infinity));
+}

@@ -7,26 +7,23 @@ import type { Snapshot } from '../state/index.ts';
 
 /** 10% of 25 pods is 3: a wave rounds up, so a canary is never empty. */
 export function countReached(share: Share, podCount: number): number {
-  return Math.min(
-    typeof share === 'number' ? share : Math.ceil(portion(share, podCount)),
-    podCount,
-  );
+  return Math.min(Math.ceil(toPods(share, podCount)), podCount);
 }
 
 /**
  * 25% of 10 pods is 2: the limit rounds down. It is at least 1, or the rollout could never move.
  */
 export function allowedUnavailable(share: Share, podCount: number): number {
-  return Math.max(1, typeof share === 'number' ? share : Math.floor(portion(share, podCount)));
+  return Math.max(1, Math.floor(toPods(share, podCount)));
 }
 
 /** 5% of 10 pods is 0: the limit rounds down. */
 export function allowedFailures(share: Share, podCount: number): number {
-  return typeof share === 'number' ? share : Math.floor(portion(share, podCount));
+  return Math.floor(toPods(share, podCount));
 }
 
-function portion(share: `${number}%`, podCount: number): number {
-  return (podCount * Number.parseFloat(share)) / 100;
+function toPods(share: Share, podCount: number): number {
+  return typeof share === 'number' ? share : (podCount * Number.parseFloat(share)) / 100;
 }
 
 /**

@@ -61,14 +61,8 @@ export function hasReported(pod: TargetPod): boolean {
  * reported to this leader counts as disconnected since the leader took over.
  */
 export function awaySince({ link }: TargetPod, leaderSince: Millis): Millis | null {
-  switch (link.kind) {
-    case 'connected':
-      return null;
-    case 'away':
-      return link.since;
-    case 'unreported':
-      return leaderSince;
-  }
+  if (link.kind === 'connected') return null;
+  return link.kind === 'away' ? link.since : leaderSince;
 }
 
 /** The pod of a generated policy has no sidecar, or one that does not reach the operator. */

@@ -19,6 +19,7 @@ import type {
   TargetPod,
   Template,
 } from '../../../lib/model/situation.ts';
+import { earliest } from '../../../lib/model/words.ts';
 import type { Facts, Rollout, Snapshot } from '../state/index.ts';
 
 /**
@@ -76,10 +77,7 @@ export function areAllPodsDown(situation: PodsAndClock): boolean {
 export function startDeadlines({ pods, policy, now }: PodsAndClock): readonly Millis[] {
   return startedPods(pods)
     .filter(({ ready }) => !ready)
-    .map(
-      ({ startedAt, bornAt }) =>
-        (startedAt.length === 0 ? bornAt : Math.min(...startedAt)) + timeoutMs(policy),
-    )
+    .map(({ startedAt, bornAt }) => (earliest(startedAt) ?? bornAt) + timeoutMs(policy))
     .filter((time) => time > now);
 }
 

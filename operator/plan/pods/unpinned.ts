@@ -33,28 +33,19 @@ export type Unpinned = {
  * to replace more pods.
  */
 export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unpinned | null {
-  const pods = allPods.filter(
-    ({ managed, pin, bornAt }) => managed && pin?.isPinned === false && isSince(bornAt, since),
-  );
+  const managed = allPods.filter((pod) => pod.managed);
+  const pods = managed.filter((pod) => pod.pin?.isPinned === false && isSince(pod.bornAt, since));
   if (pods.length === 0) return null;
   const newestBornAt = Math.max(...pods.map(({ bornAt }) => bornAt));
-  const isWebhookBack = allPods.some(
-    ({ managed, pin, bornAt }) => managed && pin?.isPinned === true && bornAt > newestBornAt,
-  );
+  const isWebhookBack = managed.some(({ pin, bornAt }) => pin?.isPinned && bornAt > newestBornAt);
   if (isWebhookBack) return null;
   // Each failed test creates a newer pod, so the wait doubles: if the newest pod came 2 minutes
   // after `since`, the next test is 2 minutes after that pod.
   const nextTestAt =
     newestBornAt + Math.min(MAX_PIN_RETRY_MS, Math.max(PIN_RETRY_MS, newestBornAt - since));
-  return {
-    pods,
-    nextTestAt,
-    reason: {
-      reason: 'WebhookUnreachable',
-      names: firstNames(pods.map(({ name }) => name)),
-      at: formatTime(nextTestAt),
-    },
-  };
+  const names = firstNames(pods.map(({ name }) => name));
+  const reason: Reason = { reason: 'WebhookUnreachable', names, at: formatTime(nextTestAt) };
+  return { pods, nextTestAt, reason };
 }
 
 /** The pod has no pin, and replacing it would help: it can be pinned, and its node answers. */

@@ -14,6 +14,7 @@ import {
   isYetToServe,
   mayAwaitPerson,
   reloadsInPlace,
+  restartsAfterReady,
   startedPods,
   timeoutMs,
   UNREADY_MS,
@@ -99,11 +100,17 @@ function judgeReplacedPod(snapshot: Snapshot, pod: ReplacedPod, revision: Revisi
   if (pod.running?.revision !== revision || pod.isBehind) {
     return { kind: 'awaited', until: null, message: `${pod.name} is yet to be replaced` };
   }
-  return (
-    judgeFirstStart(snapshot, pod, revision) ??
-    judgeCrashes(snapshot, pod, revision) ??
-    judgeReadiness(snapshot, pod, revision)
-  );
+  const firstStart = judgeFirstStart(snapshot, pod, revision);
+  if (firstStart !== null) return firstStart;
+  const { policy, now } = snapshot;
+  if (countExits(pod).crashes <= policy.restarts) return judgeReadiness(snapshot, pod, revision);
+
+  // The failure is reported after a delay, because pods on stable may be about to restart too. The
+  // delay runs from the first crash over the limit: the third one, if the policy allows 2.
+  const firstOverLimit = restartsAfterReady(pod).toSorted((a, b) => a - b)[policy.restarts];
+  const failsAt = (firstOverLimit ?? pod.unreadySince ?? 0) + UNREADY_MS;
+  const message = `${pod.name} restarted on ${revision}: ${sayTrouble(pod.pin)}`;
+  return markSuspect(awaitUntil(pod, now, failsAt, failedAnswer('PodRestarted', message)));
 }
 
 /** Judges a pod that cannot start, has tried too often, or is still trying. Otherwise null. */
@@ -130,25 +137,6 @@ function judgeFirstStart(
   return { ...answer, message: `${answer.message} (we give up after ${limit} failed starts)` };
 }
 
-/** Null unless the pod has crashed more often than the policy allows since it was first Ready. */
-function judgeCrashes(
-  { policy, now }: Snapshot,
-  pod: ReplacedPod,
-  revision: Revision,
-): PodAnswer | null {
-  const { name, pin, unreadySince } = pod;
-  if (countExits(pod).crashes <= policy.restarts) return null;
-  // The failure is reported after a delay, because pods on stable may be about to restart too. The
-  // delay runs from the first crash over the limit: the third one, if the policy allows 2.
-  const firstOverLimit = restartsAfterReady(pod).toSorted((a, b) => a - b)[policy.restarts];
-  const crashedAt = firstOverLimit ?? unreadySince ?? 0;
-  const failure = failedAnswer(
-    'PodRestarted',
-    `${name} restarted on ${revision}: ${sayTrouble(pin)}`,
-  );
-  return markSuspect(awaitUntil(pod, now, crashedAt + UNREADY_MS, failure));
-}
-
 /** How often a container ended before the pod was first Ready (`failedStarts`), and afterwards. */
 function countExits(pod: ReplacedPod) {
   // For a pod that is replaced, `startedAt` has only the restarts. Each one follows an exit.
@@ -159,10 +147,6 @@ function countExits(pod: ReplacedPod) {
   if (!awaitsRestart) return { failedStarts, crashes };
   if (hasLostReadiness(pod)) return { failedStarts, crashes: crashes + 1 };
   return { failedStarts: failedStarts + 1, crashes };
-}
-
-function restartsAfterReady({ pin, startedAt: restarts }: ReplacedPod): readonly Millis[] {
-  return restarts.filter((at) => pin.firstReadyAt !== null && at > pin.firstReadyAt);
 }
 
 /** A Ready pod has `applied`. An unready one is awaited, for a time that depends on the cause. */
@@ -193,10 +177,8 @@ function judgeReadiness(
     return awaitUntil(pod, now, bornAt + timeoutMs(policy), stuck);
   }
   if (hasLostReadiness(pod)) {
-    const stoppedAt = unreadySince ?? begunAt;
-    return markSuspect(
-      failAt(stoppedAt + UNREADY_MS, `runs ${revision}, and is not Ready any more`),
-    );
+    const failsAt = (unreadySince ?? begunAt) + UNREADY_MS;
+    return markSuspect(failAt(failsAt, `runs ${revision}, and is not Ready any more`));
   }
   // The pod has never been Ready. Its timeout runs from its latest start.
   const deadline = Math.max(begunAt, ...restarts) + timeoutMs(policy, pin);

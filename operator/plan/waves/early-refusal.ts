@@ -10,7 +10,14 @@
 
 import type { Failure, Millis, TargetPod } from '../../../lib/model/situation.ts';
 import { appendToMessage } from '../../../lib/model/words.ts';
-import { isServing, isSince, runsStable, startedPods, UNREADY_MS } from '../pods/index.ts';
+import {
+  isServing,
+  isSince,
+  runsStable,
+  stablePods,
+  startedPods,
+  UNREADY_MS,
+} from '../pods/index.ts';
 import { canRestoreStable } from '../releases/index.ts';
 import {
   causeOf,
@@ -76,7 +83,7 @@ export function findExitOnStable(snapshot: Snapshot): Failure | null {
   if (last?.reason !== 'PodRestarted' || now > last.at + MAX_START_MS) return null;
   if (!isFirstWaveOfEdit(snapshot)) return null;
 
-  const onStable = startedPods(snapshot.pods).filter((pod) => runsStable(pod, snapshot));
+  const onStable = stablePods(snapshot);
   const isNew = ({ bornAt }: TargetPod) => isSince(bornAt, rollout.startedAt ?? 0);
   const exited = onStable.find((pod) => isNew(pod) && servesAfterFailedStarts(pod));
   if (exited === undefined) return null;

@@ -20,7 +20,6 @@ import {
   isActive,
   isInProvedLastWave,
   type Release,
-  type Rollout,
   type Snapshot,
 } from '../state/index.ts';
 
@@ -54,15 +53,10 @@ export function allowedInRelease(snapshot: Snapshot, release: Release): number {
   const mustNotGrow = currentHold(snapshot) !== null || unreportedPods(snapshot).length > 0;
   if (mustNotGrow) return Math.min(reach, released.length);
   // One pod goes first, until the new template has shown that it can become Ready.
-  const isProved = hasProvedWave(rollout) || released.some(wasEverReady);
-  return isProved ? reach : Math.min(1, reach);
-}
-
-/** A wave has passed with healthy pods. */
-function hasProvedWave(rollout: Rollout): boolean {
   // After a promotion has forgiven failed pods, a later wave can pass with only failed pods.
-  if (isActive(rollout) && rollout.forgiven > 0) return false;
-  return hasPassedWave(rollout);
+  const hasForgiven = isActive(rollout) && rollout.forgiven > 0;
+  const isProved = (hasPassedWave(rollout) && !hasForgiven) || released.some(wasEverReady);
+  return isProved ? reach : Math.min(1, reach);
 }
 
 /**

@@ -19,7 +19,7 @@ import {
   isYetToServe,
   reloadsInPlace,
   runsOrIsAskedFor,
-  runsStable,
+  stablePods,
   startedPods,
 } from '../pods/index.ts';
 import { isActive, type Snapshot, type View } from '../state/index.ts';
@@ -101,7 +101,10 @@ export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
   );
 }
 
-/** The first `count` of the `waiting` pods, spread as the open wave says. */
+/**
+ * The first `count` of the `waiting` pods. If the open wave spreads over a node label, each value
+ * of that label is a domain, and the domain with the fewest pods comes first.
+ */
 export function pickNext(
   snapshot: Snapshot,
   inWave: readonly TargetPod[],
@@ -109,33 +112,22 @@ export function pickNext(
   count: number,
 ): readonly TargetPod[] {
   const spread = findOpenWave(snapshot)?.spread ?? null;
-  const ordered = spread === null ? waiting : spreadOver(spread, inWave, waiting);
-  return ordered.slice(0, Math.max(0, count));
-}
-
-/**
- * Orders `waiting` so that the pods spread over domains. The domain with the fewest pods comes
- * first. A domain is one value of the node label `key`.
- */
-function spreadOver(
-  key: string,
-  alreadyInWave: readonly TargetPod[],
-  waiting: readonly TargetPod[],
-): readonly TargetPod[] {
-  const domainOf = ({ topology }: TargetPod) => topology[key] ?? '';
+  if (count <= 0) return [];
+  if (spread === null) return waiting.slice(0, count);
   const counts = new Map<string, number>();
-  const countOne = (domain: string) => {
-    const count = counts.get(domain) ?? 0;
-    counts.set(domain, count + 1);
-    return count;
+  const takeTurn = ({ topology }: TargetPod) => {
+    const domain = topology[spread] ?? '';
+    const turn = counts.get(domain) ?? 0;
+    counts.set(domain, turn + 1);
+    return turn;
   };
-  for (const pod of alreadyInWave) countOne(domainOf(pod));
+  for (const pod of inWave) takeTurn(pod);
   // A pod's `turn` is the number of pods before it in its domain. Pods in the zones a, a, b have
   // the turns 0, 1, 0, so their new order is a, b, a.
-  return waiting
-    .map((pod) => ({ pod, turn: countOne(domainOf(pod)) }))
-    .toSorted((a, b) => a.turn - b.turn)
-    .map(({ pod }) => pod);
+  const byTurn = waiting
+    .map((pod) => ({ pod, turn: takeTurn(pod) }))
+    .toSorted((a, b) => a.turn - b.turn);
+  return byTurn.slice(0, count).map(({ pod }) => pod);
 }
 
 export function orderPods(snapshot: Snapshot): readonly TargetPod[] {
@@ -194,11 +186,10 @@ function rankInGroup(snapshot: Snapshot, pod: TargetPod): string {
  * `errors` compares the canary with this pod, because both are warming up.
  */
 export function freshPods(snapshot: Snapshot): readonly TargetPod[] {
-  const { pods, policy, rollout } = snapshot;
+  const { policy, rollout } = snapshot;
   const isSecondTry = rollout.startedBy?.kind === 'SecondTry';
   if (!isSecondTry || !policy.gates.some(({ kind }) => kind === 'errors')) return [];
-  const onStable = startedPods(pods).filter((pod) => runsStable(pod, snapshot));
-  const oldestFirst = onStable.toSorted(
+  const oldestFirst = stablePods(snapshot).toSorted(
     (a, b) => (a.running?.at ?? 0) - (b.running?.at ?? 0) || (a.uid < b.uid ? -1 : 1),
   );
   // The map keeps the last entry for each workload, which is the newest.

@@ -52,8 +52,13 @@ export function readSidecarAnswer(
   revision: Revision,
 ): PodAnswer {
   const { policy, leaderSince } = snapshot;
-  const { name, asked, running } = pod;
-  if (isExhausted(snapshot, pod, revision)) return refusedAnswer(snapshot, pod, revision);
+  const { name, asked, running, refused } = pod;
+  if (isExhausted(snapshot, pod, revision)) {
+    const message = `${name} refused ${revision}: ${refused?.message}`;
+    const handle = refused?.isUnfired && policy.handleDigest;
+    const failure: Failure = { reason: 'PodRefused', message, ...(handle && { handle }) };
+    return { kind: 'failed', failure };
+  }
   if (asked?.revision === revision) {
     const message = `${name} did not answer within ${policy.timeoutMs / 1000}s`;
     return failAt(snapshot, asked.at + timeoutMs(policy), 'PodLost', message);
@@ -121,7 +126,13 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   const { policy, now, rollout } = snapshot;
   const { name, endedAt, unreadySince } = pod;
   const { revision, at: appliedAt } = running;
-  if (pod.unreadyPart !== undefined && hasReloaded(pod)) return judgeUnreadyPart(snapshot, pod);
+  // A readiness gate or a proxy may have failed only because the app was down for its reload. If it
+  // failed on an earlier edit, it gets as long to recover as a new pod would.
+  if (pod.unreadyPart !== undefined && hasReloaded(pod)) {
+    const extraMs = wasUnhealthyBefore(pod, rollout.startedAt ?? 0) ? START_MS : 0;
+    const message = `${name} is not Ready after the reload, because of its ${pod.unreadyPart}`;
+    return failAt(snapshot, readyDeadline(pod, policy) + extraMs, 'PodNotReady', message);
+  }
   // The restarts that are done, and the containers that are still waiting for theirs.
   // A pod may have got the revision while it was down.
   const exits = hasReloaded(pod) ? endedAt : endedAt.filter((at) => at > appliedAt);
@@ -151,17 +162,6 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
 
   const extraMs = needsTimeToStart(snapshot, pod, running) ? START_MS : 0;
   return failAt(snapshot, readyDeadline(pod, policy) + extraMs, 'PodNotReady', notReady);
-}
-
-/**
- * A readiness gate or a proxy may have failed only because the app was down for its reload. If it
- * failed on an earlier edit, it gets as long to recover as a new pod would.
- */
-function judgeUnreadyPart(snapshot: Snapshot, pod: TargetPod): PodAnswer {
-  const { policy, rollout } = snapshot;
-  const extraMs = wasUnhealthyBefore(pod, rollout.startedAt ?? 0) ? START_MS : 0;
-  const message = `${pod.name} is not Ready after the reload, because of its ${pod.unreadyPart}`;
-  return failAt(snapshot, readyDeadline(pod, policy) + extraMs, 'PodNotReady', message);
 }
 
 /** The pod has been unready since before its app started. Both times are by the node's clock. */
@@ -227,16 +227,6 @@ function countBlamedRestarts({ rollout }: Snapshot, pod: TargetPod, running: Run
 /** The times of the restarts after `since`. Empty for a pod that has not reloaded. */
 function restartsSince(pod: TargetPod, since: Millis): readonly Millis[] {
   return hasReloaded(pod) ? pod.startedAt.filter((start) => start > since) : [];
-}
-
-function refusedAnswer(
-  { policy }: Snapshot,
-  { name, refused }: TargetPod,
-  revision: Revision,
-): PodAnswer {
-  const message = `${name} refused ${revision}: ${refused?.message}`;
-  const handle = refused?.isUnfired && policy.handleDigest;
-  return { kind: 'failed', failure: { reason: 'PodRefused', message, ...(handle && { handle }) } };
 }
 
 export function failedAnswer(reason: Failure['reason'], message: string): PodAnswer {

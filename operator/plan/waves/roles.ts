@@ -21,16 +21,8 @@
 import type { Owner, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { isPinnedTo, missingPods } from '../pods/index.ts';
 import { OTHER_REVISION, withReleaseRole } from '../releases/index.ts';
-import {
-  currentRestart,
-  type Facts,
-  isActive,
-  type Release,
-  type Snapshot,
-} from '../state/index.ts';
-import { excuseStillFailingPod, isStillFailing } from './still-failing.ts';
-
-type Participants = Pick<Snapshot, 'pods' | 'owners'>;
+import { currentRestart, type Facts, isActive, type Release } from '../state/index.ts';
+import { isStillFailing } from './still-failing.ts';
 
 function assignRoles(facts: Facts, releases: readonly Release[]): readonly TargetPod[] {
   const releaseByOwner = new Map(releases.map((it) => [it.owner.name, it]));
@@ -38,11 +30,14 @@ function assignRoles(facts: Facts, releases: readonly Release[]): readonly Targe
   const pods = facts.situation.pods.map((pod) => assignRole(facts, pod, findRelease(pod)));
   // Whether a pod fails on the candidate depends on its role, so still failing pods are found last.
   const snapshot = { ...facts, releases, pods, owners: [] };
-  return pods.map((pod) =>
-    !pod.isLost && isStillFailing(snapshot, pod)
-      ? excuseStillFailingPod(snapshot, pod, findRelease(pod))
-      : pod,
-  );
+  return pods.map((pod) => {
+    if (pod.isLost || !isStillFailing(snapshot, pod)) return pod;
+    // The pod goes back to stable. In a restart or an open release it is left alone instead,
+    // because its successor would be just the same.
+    const isLeftAlone =
+      currentRestart(facts.rollout) !== null || findRelease(pod)?.stage === 'open';
+    return { ...pod, role: isLeftAlone ? 'ignored' : 'stable', isStillFailing: true };
+  });
 }
 
 function assignRole(facts: Facts, observed: TargetPod, release: Release | undefined): TargetPod {
@@ -89,30 +84,17 @@ function markIfBehind(facts: Facts, pod: TargetPod, release: Release | undefined
 }
 
 /** Selects the workloads and pods that take part, and gives each pod its role. */
-export function selectParticipants(facts: Facts, releases: readonly Release[]): Participants {
-  return facts.replacesPods
-    ? selectForReplacement(facts, releases)
-    : selectForReload(facts, releases);
-}
-
-function selectForReload(facts: Facts, releases: readonly Release[]): Participants {
-  const { rollout, situation, workloads } = facts;
+export function selectParticipants(facts: Facts, releases: readonly Release[]) {
+  const { rollout, situation, replacesPods, workloads, now } = facts;
   const hasUnhealthyPods = isActive(rollout) && rollout.unhealthy.length > 0;
-  // Only a release or a pod that failed before the rollout needs roles. Skipping them saves time in
-  // large fleets. Lost pods need no role here, because `startedPods` leaves them out.
-  const needsRoles = releases.length > 0 || hasUnhealthyPods;
-  if (!needsRoles) return { owners: [], pods: situation.pods };
-
-  // `owners` are the workloads whose pods are replaced, which only a release does here.
-  const releasing = releasingOwnerNames(releases);
-  const owners = workloads.filter(({ name }) => releasing.has(name));
-  return { owners, pods: assignRoles(facts, releases) };
-}
-
-function selectForReplacement(facts: Facts, releases: readonly Release[]): Participants {
-  const { workloads, now } = facts;
-  const releasing = releasingOwnerNames(releases);
-  const pods = assignRoles(facts, releases);
+  // Where pods reload, only a release or a pod that failed before the rollout needs roles. Skipping
+  // them saves time in large fleets. Lost pods need none there: `startedPods` leaves them out.
+  const needsRoles = replacesPods || releases.length > 0 || hasUnhealthyPods;
+  const pods = needsRoles ? assignRoles(facts, releases) : situation.pods;
+  const open = releases.filter(({ stage }) => stage === 'open');
+  const releasing = new Set<string | undefined>(open.map(({ owner }) => owner.name));
+  // `owners` are the workloads whose pods are replaced. Where pods reload, only a release does so.
+  if (!replacesPods) return { pods, owners: workloads.filter(({ name }) => releasing.has(name)) };
   const affected = pods.filter((pod) => releasing.has(pod.owner) || isAffected(facts, pod));
   // If the candidate changes nothing for any pod, they all take part, and are on it already.
   const changesNothing = affected.length === 0 && releasing.size === 0;
@@ -128,10 +110,6 @@ function selectForReplacement(facts: Facts, releases: readonly Release[]): Parti
   const unaffected = ownerNames(pods).difference(ownerNames(participants));
   const inWaves = owners.filter(({ name }) => !releasing.has(name) && !unaffected.has(name));
   return { owners, pods: [...participants, ...missingPods(inWaves, now)] };
-}
-
-function releasingOwnerNames(releases: readonly Release[]): ReadonlySet<string | undefined> {
-  return new Set(releases.filter(({ stage }) => stage === 'open').map(({ owner }) => owner.name));
 }
 
 function hasOrExpectsPods({ rollout }: Facts, { templates, stuck }: Owner): boolean {

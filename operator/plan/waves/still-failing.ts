@@ -21,7 +21,6 @@ import {
   currentRestart,
   hasCandidate,
   isActive,
-  type Release,
   type Snapshot,
   type View,
   wasGivenUp,
@@ -38,6 +37,8 @@ export function findUnhealthy(view: View): readonly string[] {
   const failing = pods.filter((pod) => isFailing(pod, view) && isUnrelatedToChange(pod, view));
   // If half of the pods or more seem to fail, those that are merely unready are probably standbys.
   const mayHaveStandbys = failing.length >= pods.length / 2;
+  // A failing pod that reloads is always more than unready: it is in a crash loop.
+  const hasError = (pod: TargetPod) => reloadsInPlace(pod) || pod.pin?.trouble != null;
   const unhealthy = mayHaveStandbys ? failing.filter(hasError) : failing;
   return unhealthy.map(({ name }) => name).slice(0, MAX_UNHEALTHY);
 }
@@ -64,11 +65,6 @@ function mayRunStableTarget(pod: TargetPod, view: View): boolean {
   return mayRunStable(pod, view) && !hasUnpassedTemplate(view, pod);
 }
 
-/** The failing pod is more than unready. A pod that reloads always is: it is in a crash loop. */
-function hasError(failing: TargetPod): boolean {
-  return reloadsInPlace(failing) || failing.pin?.trouble != null;
-}
-
 export function isStillFailing(snapshot: Snapshot, pod: TargetPod): boolean {
   if (!hasCandidate(snapshot)) return false;
   const { rollout, candidate } = snapshot;
@@ -84,17 +80,4 @@ export function isStillFailing(snapshot: Snapshot, pod: TargetPod): boolean {
   if (isRefusing && pod.ready) return false;
   const wasTried = runsOrIsAskedFor(pod, candidate) || isRefusing;
   return wasTried && readAnswer(snapshot, pod, candidate).kind === 'failed';
-}
-
-/**
- * Sends a still failing pod back to stable. In a restart or an open release the pod is left alone
- * instead, because its successor would be just the same.
- */
-export function excuseStillFailingPod(
-  { rollout }: Snapshot,
-  pod: TargetPod,
-  release: Release | undefined,
-): TargetPod {
-  const wouldComeBackTheSame = currentRestart(rollout) !== null || release?.stage === 'open';
-  return { ...pod, role: wouldComeBackTheSame ? 'ignored' : 'stable', isStillFailing: true };
 }

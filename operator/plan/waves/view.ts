@@ -11,14 +11,13 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Policy, Situation } from '../../../lib/model/situation.ts';
+import type { Situation } from '../../../lib/model/situation.ts';
 import { findReleases } from '../releases/index.ts';
 import {
   type ActiveRollout,
   type ActiveView,
   type Facts,
   isActive,
-  type Rollout,
   type Snapshot,
   type State,
   type View,
@@ -30,6 +29,9 @@ import { ALL_AT_ONCE } from './waves.ts';
 
 export function createFacts(situation: Situation, state: State): Facts {
   const { stable, rollout, quarantined } = state;
+  const { policy } = situation;
+  // A rollout without waves runs as if its policy had one wave for all pods, and no gates.
+  const goesAtOnce = isActive(rollout) && rollout.noWaves !== null;
   return {
     ...situation,
     situation,
@@ -39,7 +41,7 @@ export function createFacts(situation: Situation, state: State): Facts {
     replacesPods: situation.driver === 'replace',
     stable: stable?.revision ?? null,
     candidate: isActive(rollout) ? rollout.candidate.revision : null,
-    policy: policyForRollout(situation.policy, rollout),
+    policy: goesAtOnce ? { ...policy, waves: [ALL_AT_ONCE], gates: [] } : policy,
   };
 }
 
@@ -74,10 +76,4 @@ export function withState(view: View, state: State): View {
 export function withRollout(view: ActiveView, rollout: ActiveRollout): ActiveView {
   const next = withState(view, { ...view.state, rollout });
   return { ...next, rollout, candidate: rollout.candidate.revision };
-}
-
-/** A rollout without waves runs as if its policy had one wave for all pods, and no gates. */
-function policyForRollout(written: Policy, rollout: Rollout): Policy {
-  const goesAtOnce = isActive(rollout) && rollout.noWaves !== null;
-  return goesAtOnce ? { ...written, waves: [ALL_AT_ONCE], gates: [] } : written;
 }
