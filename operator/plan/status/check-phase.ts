@@ -49,7 +49,7 @@ const INACTIVE: readonly ReasonCode[] = [
 ];
 
 /** All that the checks of the phase read. `progress` is the result of this plan. */
-type StatusFacts = {
+export type StatusFacts = {
   readonly situation: Situation;
   readonly progress: Progress;
   readonly input: StatusInput;
@@ -63,7 +63,7 @@ export function checkPhase(facts: StatusFacts): Summary {
     checkRevert(facts) ??
     checkFailingPods(facts) ??
     checkNextStart(progress) ??
-    checkCatchingUp(facts) ??
+    (isCatchingUp(facts) ? fromReasons('Progressing', progress.reasons) : null) ??
     checkNewPods(facts) ??
     checkGaps(facts) ??
     fromReasons(progress.phase, progress.reasons)
@@ -83,13 +83,14 @@ export function checkServing(summary: Summary, facts: StatusFacts): Summary {
   if (vitals.some(({ readySince }) => readySince !== undefined)) return summary;
   const wantsPods = pods.length > 0 || workloads.some(({ wanted }) => wanted > 0);
   if (!wantsPods) return summary;
-  const finding = { reason: 'NoPodServing', text: 'no pod is Ready' } as const;
-  return {
-    phase: 'Progressing',
-    reason: finding.reason,
-    findings: [finding, ...summary.findings],
-    message: `${finding.text}; ${summary.message}`,
-  };
+  const unserved = withFinding(summary, { reason: 'NoPodServing', text: 'no pod is Ready' });
+  return { ...unserved, phase: 'Progressing' };
+}
+
+/** Puts the finding before all that the summary says. */
+export function withFinding({ phase, findings, message }: Summary, first: Finding): Summary {
+  const { reason, text } = first;
+  return { phase, reason, findings: [first, ...findings], message: `${text}; ${message}` };
 }
 
 /**
@@ -97,21 +98,18 @@ export function checkServing(summary: Summary, facts: StatusFacts): Summary {
  * phase is Progressing, because Degraded would make Flux and Helm fail the revert or the fix.
  */
 function checkRevert({ situation: { source }, progress }: StatusFacts): Summary | null {
-  const { candidate, outcome, stable, reasons } = progress;
+  const { candidate, outcome, stable, reasons, quarantined, rollout } = progress;
   if (candidate !== null || outcome === 'RollbackFailed') return null;
   if (stable === null || source.kind !== 'present') return null;
-  const failure = findReportedFailure(progress);
+  // The failure of the last rollout, if the reasons still begin with it.
+  const [first] = reasons;
+  const failure = quarantined.find(
+    (it) => it.rollout === rollout && first?.reason === it.reason && first.revision === it.revision,
+  );
   if (failure === undefined || isQuarantined(progress, source.revision)) return null;
   if (source.revision === failure.revision) return null;
   const message = sayReasons([{ reason: 'GoingBack', revision: stable }, ...reasons]);
   return { phase: 'Progressing', reason: 'GoingBack', message, findings: [] };
-}
-
-/** The failure of the last rollout, if the reasons still begin with it. */
-function findReportedFailure({ quarantined, rollout, reasons: [first] }: Progress) {
-  return quarantined.find(
-    (it) => it.rollout === rollout && first?.reason === it.reason && first.revision === it.revision,
-  );
 }
 
 /** Row 2. `failuresAtRest` finds nothing unless the proposed phase is Healthy or Paused. */
@@ -133,11 +131,6 @@ function checkNextStart({ reasons }: Progress): Summary | null {
   return ['AwaitingNextStart', 'AwaitingScaleUp'].includes(codeOf(reasons))
     ? fromReasons('Healthy', reasons)
     : null;
-}
-
-/** Row 4. */
-function checkCatchingUp(facts: StatusFacts): Summary | null {
-  return isCatchingUp(facts) ? fromReasons('Progressing', facts.progress.reasons) : null;
 }
 
 /**
@@ -165,7 +158,7 @@ function claimsAllIsWell({ phase, reasons }: Progress): boolean {
   return phase === 'Healthy' || (phase === 'Paused' && codeOf(reasons) === 'Unmanaged');
 }
 
-/** Healthy is proposed, but the sources have moved on, or a sidecar has yet to run stable. */
+/** Row 4: the sources have moved on, or a sidecar has yet to run stable. */
 function isCatchingUp({ situation, progress, input }: StatusFacts): boolean {
   const { source, pods } = situation;
   const { phase, stable } = progress;
@@ -199,10 +192,16 @@ function failuresAtRest(facts: StatusFacts, failing: Health['failing']): readonl
   const isAtRest = progress.phase === 'Healthy' || progress.phase === 'Paused';
   const hasLeft = whyInactive(progress)[0]?.reason === 'Left';
   if (!isAtRest || hasLeft) return [];
-  return [
-    ...sayFailing(facts, withoutPodsBehind(facts, failing)),
-    ...sayOutage(situation, progress),
-  ];
+  const findings = sayFailing(facts, withoutPodsBehind(facts, failing));
+
+  // In an outage, a gate has no verdict because its last measurement failed on stable too.
+  const hasUnknownGate = progress.reasons.some(({ reason }) => reason === 'GateUnknown');
+  const lastOfEachGate = [...(situation.measured?.measurements.values() ?? [])].map((it) =>
+    it.at(-1),
+  );
+  const failsOnStable = lastOfEachGate.some((it) => it?.kind === 'unknown' && it.isOutage);
+  if (!hasUnknownGate || !failsOnStable) return findings;
+  return [...findings, { reason: 'Outage', text: 'the app fails a gate on stable, too' }];
 }
 
 /** In a Healthy policy, a pod on another revision is about to get stable, which may cure it. */
@@ -241,23 +240,13 @@ function sayFailing(facts: StatusFacts, failing: Health['failing']): readonly Fi
   const { name, message } = sinceStable[0] ?? first;
   const example = `${name}: ${message}`;
   const advisesUndo = isStableSuspect && input.acceptsUndo?.() === true;
+  const wayBack = advisesUndo
+    ? 'kubectl reload undo goes back'
+    : 'revert the change in your own objects';
   const text = isStableSuspect
-    ? `${sinceStable.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, ${sayWayBack(advisesUndo)}`
+    ? `${sinceStable.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, ${wayBack}`
     : `${failing.length} of ${total} pods fail (${example})`;
   return [{ reason: 'PodsFailing', text, hasCommand: advisesUndo }];
-}
-
-function sayWayBack(isUndoAccepted: boolean): string {
-  return isUndoAccepted ? 'kubectl reload undo goes back' : 'revert the change in your own objects';
-}
-
-/** Reports an outage: a gate has no verdict, because its last measurement failed on stable too. */
-function sayOutage({ measured }: Situation, { reasons }: Progress): readonly Finding[] {
-  const hasUnknownGate = reasons.some(({ reason }) => reason === 'GateUnknown');
-  const lastOfEachGate = [...(measured?.measurements.values() ?? [])].map((all) => all.at(-1));
-  const failsOnStable = lastOfEachGate.some((it) => it?.kind === 'unknown' && it.isOutage);
-  if (!hasUnknownGate || !failsOnStable) return [];
-  return [{ reason: 'Outage', text: 'the app fails a gate on stable, too' }];
 }
 
 /** The last rollout has succeeded, and was not just a restart. */

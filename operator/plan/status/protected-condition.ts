@@ -8,32 +8,21 @@ import type { Condition } from '../../../lib/model/public-status.ts';
 import { codeOf, sayReasons } from '../../../lib/model/reasons.ts';
 import type { Progress, Reason } from '../../../lib/model/situation.ts';
 import { isLongBacklog } from '../holds/index.ts';
-import { firstThree, type Gap, isUnprotected, type StatusInput } from './protection-gaps.ts';
+import type { StatusFacts } from './check-phase.ts';
+import { firstThree, isUnprotected, type StatusInput } from './protection-gaps.ts';
 
-export function sayProtection(
-  gaps: readonly Gap[],
-  input: StatusInput,
-  progress: Progress,
-): Condition {
+export function sayProtection({ gaps, input, progress }: StatusFacts): Condition {
   const [gap] = gaps;
-  const notes = [...sideNotes(input), ...sayTooFast(input, progress)];
-  if (gap !== undefined) {
-    const message = [...gaps.map(({ text }) => text), ...notes].join('; ');
-    return { type: 'Protected', status: 'False', reason: gap.reason, message };
-  }
   const allIsWell = 'every pod is pinned or has the sidecar, and the operator sees the sources';
-  const message = [allIsWell, ...notes].join('; ');
+  const findings = gap ? gaps.map(({ text }) => text) : [allIsWell];
+  const message = [...findings, ...sideNotes(input), ...sayTooFast(input, progress)].join('; ');
+  if (gap) return { type: 'Protected', status: 'False', reason: gap.reason, message };
   return { type: 'Protected', status: 'True', reason: 'Protected', message };
 }
 
 /** Remarks that are added to the condition's message, but do not make it False. */
-function sideNotes({
-  jobs,
-  restless: oftenChanged,
-  warnings = [],
-  deliveries = [],
-  hasSources,
-}: StatusInput): readonly string[] {
+function sideNotes(input: StatusInput): readonly string[] {
+  const { jobs, restless: oftenChanged, warnings = [], deliveries = [], hasSources } = input;
   const notes: string[] = [];
   // One source that is read live gets a note: an unprotected one, or else a certificate. If the
   // policy follows no source, the gap `ReadsLive` already reports the unprotected one.

@@ -14,7 +14,7 @@ import {
 import type { Finding } from '../../../lib/model/public-status.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
-import { followsLiveSources } from '../pods/index.ts';
+import { byName, followsLiveSources } from '../pods/index.ts';
 import type { PodVitals } from './reported-health.ts';
 
 /**
@@ -42,7 +42,6 @@ export const GAP_EFFECTS = {
   UnknownStrategy: 'none',
   NoReadinessProbe: 'none',
 } as const;
-
 export type Gap = Advice & { readonly reason: keyof typeof GAP_EFFECTS };
 
 type Advice = Pick<Finding, 'text' | 'hasCommand'>;
@@ -99,6 +98,10 @@ export function findGaps(situation: Situation, input: StatusInput): readonly Gap
   const mistakes: Gap[] = mistake ? [{ reason: 'InvalidDelivery', text: mistake }] : [];
   const liveReason = whyAllLive(input);
   if (liveReason !== null) return [...mistakes, ...findLiveGaps(pods, liveReason)];
+  const unprobed = pods.filter(({ uid }) => input.unprobed?.has(uid));
+  const addProbe = {
+    text: 'add one, because they stay Ready if an edit stops the app from serving',
+  };
   return [
     ...findWebhookGaps(situation),
     ...mistakes,
@@ -109,11 +112,10 @@ export function findGaps(situation: Situation, input: StatusInput): readonly Gap
     ...findEmptySelector(pods, input),
     ...findUnmanagedPods(pods, input),
     ...findUnseenSecrets(input),
-    ...findOlderPods(pods, input),
     ...findUnpinnedPods(pods, input),
     ...findUnpinnedDetached(situation, input),
     // This gap comes last: `wait` and `pin` accept it, so it must not hide another one.
-    ...findUnprobedPods(pods, input),
+    ...sayPods('NoReadinessProbe', unprobed, pods, 'have no readiness probe', addProbe),
   ];
 }
 
@@ -156,26 +158,21 @@ function findWebhookGaps({ isWebhookAway, blockedWebhookPort }: Situation): read
 }
 
 function findOldCommands(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
-  const { withOldCommand } = input;
-  const affected = withOldCommand?.size ? pods.filter(({ uid }) => withOldCommand.has(uid)) : [];
-  const [first] = affected.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const affected = pods.filter(({ uid }) => input.withOldCommand?.has(uid));
+  const [first] = affected.toSorted(byName);
   if (first === undefined) return [];
   const problem = 'were created without the present command of handle.exec';
   const remedy = input.awaitingSidecar?.has(first.uid)
     ? sayHowToPin(input)
     : { text: 'only their successors can get it, so delete each pod when that is safe' };
-  return [{ reason: 'CommandOutdated', ...sayPods(affected, pods, problem, remedy) }];
+  return sayPods('CommandOutdated', affected, pods, problem, remedy);
 }
 
-function findUnusableHandles(
-  pods: readonly TargetPod[],
-  { handleFaults, withOldCommand }: StatusInput,
-): readonly Gap[] {
+function findUnusableHandles(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
+  const { handleFaults, withOldCommand } = input;
   const affected = pods.filter(({ uid }) => handleFaults?.has(uid) && !withOldCommand?.has(uid));
-  const [fault] = affected.flatMap(({ uid }) => handleFaults?.get(uid) ?? []).toSorted();
-  if (fault === undefined) return [];
-  const problem = 'cannot be reloaded with spec.handle';
-  return [{ reason: 'HandleUnusable', ...sayPods(affected, pods, problem, { text: fault }) }];
+  const [text = ''] = affected.flatMap(({ uid }) => handleFaults?.get(uid) ?? []).toSorted();
+  return sayPods('HandleUnusable', affected, pods, 'cannot be reloaded with spec.handle', { text });
 }
 
 function findMissingSidecars(situation: Situation, input: StatusInput): readonly Gap[] {
@@ -185,7 +182,7 @@ function findMissingSidecars(situation: Situation, input: StatusInput): readonly
   if (first === undefined) return [];
   const why = explainMissingSidecar(first, input);
   const problem = 'have no working sidecar, and get edits as without Fleet Reload';
-  return [{ reason: 'SidecarMissing', ...sayPods(affected, pods, problem, why) }];
+  return sayPods('SidecarMissing', affected, pods, problem, why);
 }
 
 function explainMissingSidecar(pod: TargetPod, input: StatusInput): Advice {
@@ -244,21 +241,19 @@ function findUnmanagedPods(pods: readonly TargetPod[], input: StatusInput): read
     leftOut.filter(isOlderThanPolicy),
     (pod) => sayHowToAddSidecar(pod, input).text,
   );
-  const advice = [...byRemedy.values()].flatMap((older) =>
-    older[0]
-      ? sayPods(older, pods, 'have no sidecar yet', sayHowToAddSidecar(older[0], input))
-      : [],
-  );
+  const older = [...byRemedy.values()].flatMap((group) => {
+    const remedy = group[0] && sayHowToAddSidecar(group[0], input);
+    return remedy ? sayPods('Unmanaged', group, pods, 'have no sidecar yet', remedy) : [];
+  });
   const others = leftOut.filter((pod) => !isOlderThanPolicy(pod));
-  if (others.length > 0)
-    advice.push(sayPods(others, pods, 'are not protected', explainLeftOut(others, input)));
-  return advice.map((it) => ({ reason: 'Unmanaged', ...it }));
+  const why = explainLeftOut(others, input);
+  return [...older, ...sayPods('Unmanaged', others, pods, 'are not protected', why)];
 }
 
 /** The webhook's reason. It names a pod unless all these pods have the same one. */
 function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: StatusInput): Advice {
   const explained = pods.filter((pod) => whyLeftOut(pod) !== null);
-  const [first] = explained.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const [first] = explained.toSorted(byName);
   if (first === undefined)
     return { text: `kubectl reload doctor ${sortedNames(pods)[0]} says why`, hasCommand: true };
   const reason = whyLeftOut(first) ?? '';
@@ -272,23 +267,17 @@ function findUnseenSecrets({ unseen }: StatusInput): readonly Gap[] {
   return [{ reason: 'SecretsUnseen', text }];
 }
 
-function findOlderPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
-  const older = pods.filter(({ managed, pin }) => managed && pin?.mayBeOlder);
-  if (older.length === 0) return [];
+function findUnpinnedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
+  const managed = pods.filter((pod) => pod.managed);
+  const older = managed.filter(({ pin }) => pin?.mayBeOlder);
+  const others = managed.filter(({ uid, pin }) => input.unguarded.has(uid) && !pin?.mayBeOlder);
   // With NextStart it is expected that a pod runs older content, so the policy is not paused.
   const reason = usesNextStart(input) ? 'PodsUnpinned' : 'PodsMayBeOlder';
   const problem = 'may run older content, since they started before the last edit';
-  return [{ reason, ...sayPods(older, pods, problem, sayHowToPin(input)) }];
-}
-
-function findUnpinnedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
-  // `findOlderPods` reports the pods with `mayBeOlder`.
-  const unpinned = pods.filter(
-    ({ uid, managed, pin }) => managed && input.unguarded.has(uid) && !pin?.mayBeOlder,
-  );
-  if (unpinned.length === 0) return [];
-  const advice = sayPods(unpinned, pods, 'read the live objects', sayHowToPin(input));
-  return [{ reason: 'PodsUnpinned', ...advice }];
+  return [
+    ...sayPods(reason, older, pods, problem, sayHowToPin(input)),
+    ...sayPods('PodsUnpinned', others, pods, 'read the live objects', sayHowToPin(input)),
+  ];
 }
 
 /** A detached pod is in no wave, but it serves until its successor is Ready. */
@@ -306,14 +295,6 @@ function findUnpinnedDetached(
   return [{ reason: 'PodsUnpinned', text }];
 }
 
-function findUnprobedPods(pods: readonly TargetPod[], { unprobed }: StatusInput): readonly Gap[] {
-  const affected = pods.filter(({ uid }) => unprobed?.has(uid));
-  if (affected.length === 0) return [];
-  const remedy = 'add one, because they stay Ready if an edit stops the app from serving';
-  const { text } = sayPods(affected, pods, 'have no readiness probe', { text: remedy });
-  return [{ reason: 'NoReadinessProbe', text }];
-}
-
 function usesNextStart({ deliveries = [] }: StatusInput): boolean {
   return deliveries.some(({ delivery }) => delivery === 'NextStart');
 }
@@ -324,15 +305,17 @@ function sayHowToPin(input: StatusInput): Advice {
     : { text: `${input.pinCommand} restarts them in waves`, hasCommand: true };
 }
 
+/** The gap of the `affected` pods, if there are any. */
 function sayPods(
+  reason: Gap['reason'],
   affected: readonly TargetPod[],
   all: readonly TargetPod[],
   problem: string,
   remedy: Advice,
-): Advice {
+): readonly Gap[] {
   const names = firstThree(sortedNames(affected));
   const text = `${affected.length} of ${all.length} pods ${problem} (${names}): ${remedy.text}`;
-  return { ...remedy, text };
+  return affected.length === 0 ? [] : [{ reason, ...remedy, text }];
 }
 
 function sortedNames(pods: readonly TargetPod[]): readonly string[] {

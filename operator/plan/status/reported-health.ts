@@ -12,7 +12,7 @@
 
 import type { Millis, Progress, Uid } from '../../../lib/model/situation.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import { isSince, UNREADY_MS } from '../pods/index.ts';
+import { byName, isSince, UNREADY_MS } from '../pods/index.ts';
 
 /**
  * What Kubernetes says about a pod. The cached `Pod` of lib/kube/pods.ts has these fields, and
@@ -73,8 +73,6 @@ const MAX_FIRST_CRASH_MS: Millis = 300_000;
 const OPEN_END: Millis = Infinity;
 /** The start of a period that has begun already. */
 const AT_ONCE: Millis = 0;
-
-type LastRollout = Pick<Progress, 'candidate' | 'outcome' | 'stableSince'>;
 type FailingPeriod = Health['failing'][number] & {
   readonly from: Millis;
   readonly until: Millis;
@@ -88,50 +86,32 @@ type RevisionSince = (uid: Uid) => Millis;
 export function judgeHealth(
   pods: readonly PodVitals[],
   now: Millis,
-  rollout: LastRollout,
+  { candidate, outcome, stableSince }: Pick<Progress, 'candidate' | 'outcome' | 'stableSince'>,
   revisionSince: RevisionSince = () => 0,
 ): Health {
   const ready = pods.filter(({ readySince }) => readySince !== undefined);
   // If only one pod is Ready, it may have taken over from a pod that is now a standby.
   const takeoverAt = ready.length === 1 ? ready[0]?.readySince : undefined;
-  const periods = (
-    findSharedFault(pods, now, rollout, takeoverAt, revisionSince) ??
-    pods
-      .map((pod) => failingPeriod(pod, takeoverAt, revisionSince))
-      .filter((period) => period !== null)
-  ).toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const current = periods.filter(({ from, until }) => from <= now && now < until);
+  const isCurrent = ({ from, until }: FailingPeriod) => from <= now && now < until;
+  const usual = pods.map((pod) => failingPeriod(pod, takeoverAt, revisionSince));
+  // These periods leave no time to recover. They apply if at least two pods, and half of all, fail
+  // in that way. During a rollout they do not, because its reloads may make that many pods unready.
+  const succeededAt = outcome === 'Succeeded' ? stableSince : null;
+  const strict = (candidate === null ? pods : []).flatMap((pod, i) => {
+    const period = usual[i];
+    if (period) return period.start ? period : { ...period, from: AT_ONCE };
+    return succeededAt === null ? [] : (firstCrashPeriod(pod, succeededAt, revisionSince) ?? []);
+  });
+  const isSharedFault = strict.filter(isCurrent).length >= Math.max(2, pods.length / 2);
+  const periods = (isSharedFault ? strict : usual.filter((it) => it !== null)).toSorted(byName);
   const pending = periods.filter(({ from, until }) => now < Math.min(from, until));
   const changes = periods.flatMap(({ from, until }) => [from, until]);
   return {
-    failing: current,
+    failing: periods.filter(isCurrent),
     restarting: pending.filter(({ start }) => start === 'onNewRevision'),
     crashingAtStart: pending.filter(({ start }) => start === 'first'),
     changesAt: earliest(changes.filter((at) => at > now && at !== OPEN_END)),
   };
-}
-
-/**
- * The periods of all pods, without the time to recover. Null unless at least two pods, and half of
- * all, fail in that way. Null also during a rollout, whose reloads may make that many pods unready.
- */
-function findSharedFault(
-  pods: readonly PodVitals[],
-  now: Millis,
-  { candidate, outcome, stableSince }: LastRollout,
-  takeoverAt: Millis | undefined,
-  revisionSince: RevisionSince,
-): readonly FailingPeriod[] | null {
-  if (candidate !== null) return null;
-  const succeededAt = outcome === 'Succeeded' ? stableSince : null;
-  const strictPeriod = (pod: PodVitals): FailingPeriod | null => {
-    const period = failingPeriod(pod, takeoverAt, revisionSince);
-    if (period !== null) return period.start ? period : { ...period, from: AT_ONCE };
-    return succeededAt === null ? null : firstCrashPeriod(pod, succeededAt, revisionSince);
-  };
-  const periods = pods.map(strictPeriod).filter((period) => period !== null);
-  const failing = periods.filter(({ from, until }) => from <= now && now < until);
-  return failing.length >= Math.max(2, pods.length / 2) ? periods : null;
 }
 
 /** The period of a pod that has crashed soon after the rollout, and is running again. */

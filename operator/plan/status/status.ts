@@ -6,7 +6,14 @@
 import { HARMS } from '../../../lib/model/delivery.ts';
 import type { Condition, PublicStatus } from '../../../lib/model/public-status.ts';
 import type { Millis, Progress, Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
-import { checkPhase, checkServing, type Summary, whyInactive } from './check-phase.ts';
+import {
+  checkPhase,
+  checkServing,
+  type StatusFacts,
+  type Summary,
+  whyInactive,
+  withFinding,
+} from './check-phase.ts';
 import { sayInactive, sayProtection } from './protected-condition.ts';
 import { findGaps, type StatusInput, whyAllLive } from './protection-gaps.ts';
 import { judgeHealth } from './reported-health.ts';
@@ -26,14 +33,13 @@ export function judgeStatus(
   const gaps = isInForce ? findGaps(situation, input) : [];
 
   const facts = { situation, progress, input, health, gaps };
-  const ownSummary = checkServing(checkPhase(facts), facts);
-  const summary = withOtherVerdict(withDeliveryNote(ownSummary, situation, input), input);
-  const protection = isInForce
-    ? sayProtection(gaps, input, progress)
-    : sayInactive(inactiveReasons);
-  const conditions = [...conditionsOfPhase(summary), protection];
+  const own = withDeliveryNote(checkServing(checkPhase(facts), facts), facts);
+  // Another policy may have decided about the same edit.
+  const { phase, findings } = own;
+  const message = input.otherVerdict ? `${own.message}; ${input.otherVerdict}` : own.message;
+  const protection = isInForce ? sayProtection(facts) : sayInactive(inactiveReasons);
+  const conditions = [...conditionsOfPhase({ ...own, message }), protection];
   const protectedCount = isInForce ? countProtectedPods(input) : 0;
-  const { phase, findings, message } = summary;
   return { phase, findings, message, conditions, failing, protectedCount, changesAt };
 }
 
@@ -66,29 +72,16 @@ function countProtectedPods(input: StatusInput): number {
  * Adds a warning to a Healthy status if a source has the delivery Watch only because a restart
  * would do harm. The pods have the new files, but we do not know whether the app rereads them.
  */
-function withDeliveryNote(
-  summary: Summary,
-  { pods }: Situation,
-  { deliveries = [] }: StatusInput,
-): Summary {
+function withDeliveryNote(summary: Summary, { situation, input }: StatusFacts): Summary {
+  const { deliveries = [] } = input;
   const mayBeUnread = deliveries.some(
     ({ delivery, reason }) => delivery === 'Watch' && reason in HARMS,
   );
   if (summary.phase !== 'Healthy' || summary.findings.length > 0 || !mayBeUnread) return summary;
-  if (!pods.some(({ running }) => running?.proof === 'Delivered')) return summary;
+  if (!situation.pods.some(({ running }) => running?.proof === 'Delivered')) return summary;
 
   const text = 'the files are delivered, but the app may read them only at its next start';
-  return {
-    ...summary,
-    reason: 'Delivered',
-    findings: [{ reason: 'Delivered', text }],
-    message: `${text}; ${summary.message}`,
-  };
-}
-
-/** Adds what another policy has decided about the same edit. */
-function withOtherVerdict(summary: Summary, { otherVerdict }: StatusInput): Summary {
-  return otherVerdict ? { ...summary, message: `${summary.message}; ${otherVerdict}` } : summary;
+  return withFinding(summary, { reason: 'Delivered', text });
 }
 
 /** The conditions that tools such as Flux read, through the library kstatus. */
