@@ -126,13 +126,7 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
   const { policy, now, rollout } = snapshot;
   const { name, endedAt, unreadySince } = pod;
   const { revision, at: appliedAt } = running;
-  // A readiness gate or a proxy may have failed only because the app was down for its reload. If it
-  // failed on an earlier edit, it gets as long to recover as a new pod would.
-  if (pod.unreadyPart !== undefined && hasReloaded(pod)) {
-    const extraMs = wasUnhealthyBefore(pod, rollout.startedAt ?? 0) ? START_MS : 0;
-    const message = `${name} is not Ready after the reload, because of its ${pod.unreadyPart}`;
-    return failAt(snapshot, readyDeadline(pod, policy) + extraMs, 'PodNotReady', message);
-  }
+  if (pod.unreadyPart !== undefined && hasReloaded(pod)) return judgeUnreadyPart(snapshot, pod);
   // The restarts that are done, and the containers that are still waiting for theirs.
   // A pod may have got the revision while it was down.
   const exits = hasReloaded(pod) ? endedAt : endedAt.filter((at) => at > appliedAt);
@@ -162,6 +156,17 @@ function judgeUnreadyPod(snapshot: Snapshot, pod: TargetPod, running: Running): 
 
   const extraMs = needsTimeToStart(snapshot, pod, running) ? START_MS : 0;
   return failAt(snapshot, readyDeadline(pod, policy) + extraMs, 'PodNotReady', notReady);
+}
+
+/**
+ * A readiness gate or a proxy may have failed only because the app was down for its reload. If it
+ * failed on an earlier edit, it gets as long to recover as a new pod would.
+ */
+function judgeUnreadyPart(snapshot: Snapshot, pod: TargetPod): PodAnswer {
+  const { policy, rollout } = snapshot;
+  const extraMs = wasUnhealthyBefore(pod, rollout.startedAt ?? 0) ? START_MS : 0;
+  const message = `${pod.name} is not Ready after the reload, because of its ${pod.unreadyPart}`;
+  return failAt(snapshot, readyDeadline(pod, policy) + extraMs, 'PodNotReady', message);
 }
 
 /** The pod has been unready since before its app started. Both times are by the node's clock. */

@@ -24,6 +24,54 @@ import { OTHER_REVISION, withReleaseRole } from '../releases/index.ts';
 import { currentRestart, type Facts, isActive, type Release } from '../state/index.ts';
 import { isStillFailing } from './still-failing.ts';
 
+/** Selects the workloads and pods that take part, and gives each pod its role. */
+export function selectParticipants(facts: Facts, releases: readonly Release[]) {
+  const { rollout, situation, replacesPods, workloads, now } = facts;
+  const hasUnhealthyPods = isActive(rollout) && rollout.unhealthy.length > 0;
+  // Where pods reload, only a release or a pod that failed before the rollout needs roles. Skipping
+  // them saves time in large fleets. Lost pods need none there: `startedPods` leaves them out.
+  const needsRoles = replacesPods || releases.length > 0 || hasUnhealthyPods;
+  const pods = needsRoles ? assignRoles(facts, releases) : situation.pods;
+  const open = releases.filter(({ stage }) => stage === 'open');
+  const releasing = new Set<string | undefined>(open.map(({ owner }) => owner.name));
+  // `owners` are the workloads whose pods are replaced. Where pods reload, only a release does so.
+  if (!replacesPods) return { pods, owners: workloads.filter(({ name }) => releasing.has(name)) };
+  const affected = pods.filter((pod) => releasing.has(pod.owner) || isAffected(facts, pod));
+  // If the candidate changes nothing for any pod, they all take part, and are on it already.
+  const changesNothing = affected.length === 0 && releasing.size === 0;
+  const participants = changesNothing ? pods : affected;
+
+  // Even an unaffected workload stays in `owners`, because it may have detached pods.
+  const owners = workloads.filter(
+    (owner) => releasing.has(owner.name) || hasOrExpectsPods(facts, owner),
+  );
+
+  // Only workloads whose pods the waves pick get placeholders. A release counts its share from the
+  // replicas instead. A workload is unaffected if none of its pods takes part.
+  const unaffected = ownerNames(pods).difference(ownerNames(participants));
+  const inWaves = owners.filter(({ name }) => !releasing.has(name) && !unaffected.has(name));
+  return { owners, pods: [...participants, ...missingPods(inWaves, now)] };
+}
+
+function hasOrExpectsPods({ rollout }: Facts, { templates, stuck }: Owner): boolean {
+  // A workload with OnDelete or a partition lists no templates, and is assumed to have pods.
+  const hasPods = templates.length === 0 || templates.some((it) => it.hasPods);
+  // A workload whose only pod is being replaced has none for a moment. Its next pod needs a slot.
+  const canCreatePods = stuck === null;
+  return hasPods || (isActive(rollout) && canCreatePods);
+}
+
+/** The rollout changes a source that the pod reads, or it is a restart that concerns the pod. */
+function isAffected({ rollout, candidate, stable }: Facts, pod: TargetPod): boolean {
+  if (currentRestart(rollout) !== null) return pod.managed || rollout.startedBy?.kind === 'Leave';
+  const readsSameInBoth = isPinnedTo(pod, candidate) && isPinnedTo(pod, stable);
+  return !readsSameInBoth;
+}
+
+function ownerNames(pods: readonly TargetPod[]): ReadonlySet<string | undefined> {
+  return new Set(pods.map(({ owner }) => owner));
+}
+
 function assignRoles(facts: Facts, releases: readonly Release[]): readonly TargetPod[] {
   const releaseByOwner = new Map(releases.map((it) => [it.owner.name, it]));
   const findRelease = ({ owner }: TargetPod) => releaseByOwner.get(owner ?? '');
@@ -81,52 +129,4 @@ function markIfBehind(facts: Facts, pod: TargetPod, release: Release | undefined
   if (isReleaseWithoutEdit && !hasOpenRelease)
     return { ...pod, role: pod.role ?? 'stable', isBehind: true };
   return pod;
-}
-
-/** Selects the workloads and pods that take part, and gives each pod its role. */
-export function selectParticipants(facts: Facts, releases: readonly Release[]) {
-  const { rollout, situation, replacesPods, workloads, now } = facts;
-  const hasUnhealthyPods = isActive(rollout) && rollout.unhealthy.length > 0;
-  // Where pods reload, only a release or a pod that failed before the rollout needs roles. Skipping
-  // them saves time in large fleets. Lost pods need none there: `startedPods` leaves them out.
-  const needsRoles = replacesPods || releases.length > 0 || hasUnhealthyPods;
-  const pods = needsRoles ? assignRoles(facts, releases) : situation.pods;
-  const open = releases.filter(({ stage }) => stage === 'open');
-  const releasing = new Set<string | undefined>(open.map(({ owner }) => owner.name));
-  // `owners` are the workloads whose pods are replaced. Where pods reload, only a release does so.
-  if (!replacesPods) return { pods, owners: workloads.filter(({ name }) => releasing.has(name)) };
-  const affected = pods.filter((pod) => releasing.has(pod.owner) || isAffected(facts, pod));
-  // If the candidate changes nothing for any pod, they all take part, and are on it already.
-  const changesNothing = affected.length === 0 && releasing.size === 0;
-  const participants = changesNothing ? pods : affected;
-
-  // Even an unaffected workload stays in `owners`, because it may have detached pods.
-  const owners = workloads.filter(
-    (owner) => releasing.has(owner.name) || hasOrExpectsPods(facts, owner),
-  );
-
-  // Only workloads whose pods the waves pick get placeholders. A release counts its share from the
-  // replicas instead. A workload is unaffected if none of its pods takes part.
-  const unaffected = ownerNames(pods).difference(ownerNames(participants));
-  const inWaves = owners.filter(({ name }) => !releasing.has(name) && !unaffected.has(name));
-  return { owners, pods: [...participants, ...missingPods(inWaves, now)] };
-}
-
-function hasOrExpectsPods({ rollout }: Facts, { templates, stuck }: Owner): boolean {
-  // A workload with OnDelete or a partition lists no templates, and is assumed to have pods.
-  const hasPods = templates.length === 0 || templates.some((it) => it.hasPods);
-  // A workload whose only pod is being replaced has none for a moment. Its next pod needs a slot.
-  const canCreatePods = stuck === null;
-  return hasPods || (isActive(rollout) && canCreatePods);
-}
-
-/** The rollout changes a source that the pod reads, or it is a restart that concerns the pod. */
-function isAffected({ rollout, candidate, stable }: Facts, pod: TargetPod): boolean {
-  if (currentRestart(rollout) !== null) return pod.managed || rollout.startedBy?.kind === 'Leave';
-  const readsSameInBoth = isPinnedTo(pod, candidate) && isPinnedTo(pod, stable);
-  return !readsSameInBoth;
-}
-
-function ownerNames(pods: readonly TargetPod[]): ReadonlySet<string | undefined> {
-  return new Set(pods.map(({ owner }) => owner));
 }
