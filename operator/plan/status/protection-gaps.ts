@@ -158,7 +158,8 @@ function findWebhookGaps({ isWebhookAway, blockedWebhookPort }: Situation): read
 }
 
 function findOldCommands(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
-  const affected = pods.filter(({ uid }) => input.withOldCommand?.has(uid));
+  const { withOldCommand } = input;
+  const affected = withOldCommand?.size ? pods.filter(({ uid }) => withOldCommand.has(uid)) : [];
   const [first] = affected.toSorted(byName);
   if (first === undefined) return [];
   const problem = 'were created without the present command of handle.exec';
@@ -268,9 +269,10 @@ function findUnseenSecrets({ unseen }: StatusInput): readonly Gap[] {
 }
 
 function findUnpinnedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
-  const managed = pods.filter((pod) => pod.managed);
-  const older = managed.filter(({ pin }) => pin?.mayBeOlder);
-  const others = managed.filter(({ uid, pin }) => input.unguarded.has(uid) && !pin?.mayBeOlder);
+  const older = pods.filter(({ managed, pin }) => managed && pin?.mayBeOlder);
+  const others = pods.filter(
+    ({ uid, managed, pin }) => managed && input.unguarded.has(uid) && !pin?.mayBeOlder,
+  );
   // With NextStart it is expected that a pod runs older content, so the policy is not paused.
   const reason = usesNextStart(input) ? 'PodsUnpinned' : 'PodsMayBeOlder';
   const problem = 'may run older content, since they started before the last edit';
