@@ -207,7 +207,14 @@ export function recordArrivals(
     const name = isNamed ? annotation : (known?.name ?? null);
     if (known !== undefined && (isUnderWay(known) || hasFailed(known))) {
       // The first name stays. A later commit reaches the namespaces at different times.
-      changes = changes.with(changes.indexOf(known), { ...known, name: known.name ?? name });
+      const named = { ...known, name: known.name ?? name };
+      const isNewest = changes.findLast((it) => it.source === source) === known;
+      // A failed change that is applied again keeps its failure, and takes its turn like a new one.
+      const isAppliedAgain = known.state === 'FailedBefore' || (hasFailed(known) && !isNewest);
+      const { begunAt: _, ...notBegun } = named;
+      changes = isAppliedAgain
+        ? [...changes.filter((it) => it !== known), { ...notBegun, arrivedAt: now }]
+        : changes.with(changes.indexOf(known), named);
       continue;
     }
     const id = content.computeId();

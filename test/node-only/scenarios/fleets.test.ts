@@ -224,6 +224,25 @@ test("own values: a tenant's earlier failure is no way around a new one in stagi
   assert.equal(b.with('good 4'), 3);
 });
 
+for (const [what, between] of [
+  ['a revert', 'good 1'],
+  ['another failure', 'bad 3'],
+] as const)
+  test(`own values: a failed change that is applied again after ${what} waits for staging again`, async () => {
+    const { shops, a, b } = await createShops({ maxFailures: 2 }, ['1', '2', '2']);
+    for (const text of ['bad 2', between]) {
+      b.text = text;
+      await shops.runs(900);
+    }
+    const rollouts = b.progress?.rollout;
+    a.policy = { ...a.policy, ...SLOW };
+    a.text = 'good 4';
+    b.text = 'bad 2';
+    await shops.runs(1_000);
+    assert.equal(b.progress?.rollout, rollouts);
+    assertSays(b, 'AwaitingStage');
+  });
+
 test('a freeze or a closed window does not hide the stop', async () => {
   const { shops, b, c } = await createShops({}, ['1', '2', '2']);
   b.window = { open: false, changesAt: shops.now + 86_400_000 };
