@@ -5,7 +5,7 @@
 
 import { findFleetRule, joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Millis, Reason } from '../../../lib/model/situation.ts';
-import { earliest } from '../../../lib/model/words.ts';
+import { earliest, earliestAfter } from '../../../lib/model/words.ts';
 import type { ActiveView, StepResult } from '../state/index.ts';
 import { currentHold, queuedRevision } from './holds.ts';
 
@@ -33,9 +33,14 @@ export function keepWaiting(
   const staysHeld = view.rollout.pace === 'Held' && hold !== null;
   const paceInTime = stopsDeadline(reasons) || staysHeld ? 'Held' : 'Moving';
   const pace = isOverdue ? 'Overdue' : paceInTime;
+  // Pods are judged in every wait, even after a failure. No event reports their timeouts.
+  const timeouts = view.answers.map(({ pod, answer }) =>
+    answer.kind === 'awaited' && pod.link.kind !== 'unreported' ? answer.until : null,
+  );
+  const nextTimeout = earliestAfter(view.now, timeouts);
   return {
     state: { ...view.state, rollout: { ...view.rollout, pace }, reasons },
-    wakeAt: earliest([hold?.until ?? null, until, next?.until ?? null]),
+    wakeAt: earliest([hold?.until ?? null, until, next?.until ?? null, nextTimeout]),
   };
 }
 
