@@ -77,13 +77,30 @@ function offerSlots(
     freeSlots: slots,
     ...(situation.workloads.some(({ stuck }) => stuck !== null) && { refusingAt: situation.now }),
     ...(isAboutToChange(situation, progress) && { isEarly: true }),
-    seen: new Set(selected.flatMap(({ slot }) => slot ?? [])),
+    seen: listSlots(selected),
     known: references,
     controllers: succession.controllers,
     templates: new Map(
       templates.map((template) => [template.name, startsOn.get(template.name) ?? 'waves']),
     ),
   });
+}
+
+function listSlots(pods: readonly Pod[]): ReadonlySet<string> {
+  return new Set(pods.flatMap(({ slot }) => slot ?? []));
+}
+
+/** The plan was not recorded, so the last offer stays, with at most the plan's slots. */
+export function limitSlots(
+  uid: string,
+  { situation, selected }: Pick<Observed, 'situation' | 'selected'>,
+  { progress, restarts }: Plan,
+  { slots }: Pick<ActContext, 'slots'>,
+): void {
+  const recorded = situation.progress;
+  const isSameWave = progress.rollout === recorded?.rollout && progress.wave === recorded.wave;
+  const freeSlots = isSameWave ? (restarts?.slots ?? 0) : 0;
+  slots.limit(uid, { freeSlots, seen: listSlots(selected) });
 }
 
 /**

@@ -388,6 +388,17 @@ test('a policy that is deleted before its status is written causes no error', as
   assert.deepEqual(events, []);
 });
 
+test('a refused write of the status limits the slots of the last offer', async () => {
+  const denied = new KubeError('denied', { status: 403, reason: 'Forbidden' });
+  const limits: number[] = [];
+  const { reconcileOnce } = setUp(REVERTED, {
+    kube: { patch: () => Promise.reject(denied) },
+    slots: { limit: (_: string, { freeSlots }: Offer) => limits.push(freeSlots) },
+  });
+  await assert.rejects(reconcileOnce(), /denied/);
+  assert.deepEqual(limits, [0]);
+});
+
 test('a policy that is deleted during a reconcile is forgotten when that reconcile ends', async () => {
   const { context, deletePolicy } = setUp(REVERTED, {
     publishCa: async () => (deletePolicy(), null),

@@ -9,6 +9,7 @@ import type { Millis } from '../../lib/model/situation.ts';
 import { earliest } from '../../lib/model/words.ts';
 import { record } from '../act/record.ts';
 import { nextRenewalAt } from '../act/renew-holds.ts';
+import { limitSlots } from '../act/restart.ts';
 import { SecretsUnknownError } from '../observe/installation/rights.ts';
 import { type Observed, observe } from '../observe/observe.ts';
 import { isTooEarlyToResume, plan } from '../plan/steps/index.ts';
@@ -82,7 +83,10 @@ async function runSteps(key: string, context: Context): Promise<Millis | null> {
   if (!(await prepareNamespace(kept, context))) return now + CLEANUP_RETRY_MS;
 
   // 4. Record the plan. A crash after this repeats an assignment, and never forgets a wave.
-  const recorded = await record(pinnable, planned, context);
+  const recorded = await record(pinnable, planned, context).catch((error: unknown) => {
+    limitSlots(pinnable.policy.metadata.uid, pinnable, planned, context);
+    throw error;
+  });
   if (recorded === null || !lead.isLeading()) return null;
 
   // 5. Act. A rollback must not wait for an Event.

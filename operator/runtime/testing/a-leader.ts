@@ -111,7 +111,7 @@ export function setUp(
     budgets: { list: () => [] },
     limitRanges: { list: () => [] },
     templatesOf: () => [],
-    slots: { offer() {}, hold() {} },
+    slots: { offer() {}, limit() {}, hold() {} },
     gates: { keep() {}, async keepBaseline() {}, measured: () => null, warnOfServers: () => [] },
     webhook: { port: 9443, state: () => 'reached' },
     checks: { verdictOn: () => ({ kind: 'passed' }) },

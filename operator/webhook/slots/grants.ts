@@ -57,6 +57,17 @@ export function createGrants({ now, requestReconcile, newSlot }: GrantsOptions) 
       state.waiters.wake();
     },
     /**
+     * Lowers the last offer to the slots of a plan that could not be recorded. The wave may have
+     * shrunk, or be on hold. That plan gives no further slots.
+     */
+    limit: (uid: string, { freeSlots, seen }: Pick<Offer, 'freeSlots' | 'seen'>): void => {
+      const state = stateByPolicy.get(uid);
+      if (state?.offer == null) return;
+      // The plan has subtracted the pods that it has seen, and their slots are still in `taken`.
+      const allowed = freeSlots + seen.intersection(state.taken).size;
+      state.offer = { ...state.offer, freeSlots: Math.min(state.offer.freeSlots, allowed) };
+    },
+    /**
      * Gives a new pod its revision. It may wait up to 3 s for a reconcile. Null if the policy is
      * unknown or has no stable revision yet.
      */

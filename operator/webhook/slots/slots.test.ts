@@ -69,6 +69,20 @@ test('a slot whose pod never appears is released after a minute', async () => {
   assert.equal(await take(), 'r2');
 });
 
+for (const [planned, left, why] of [
+  [0, 0, 'the wave has shrunk, or is on hold'],
+  [2, 2, 'the pod that took a slot counts only once'],
+  [9, 2, 'the wave grows only when that is recorded'],
+] as const)
+  test(`an unrecorded plan with ${planned} slots leaves ${left} of 2: ${why}`, async () => {
+    const { slots, take, offer } = aLedger();
+    offer(3);
+    await take();
+    slots.limit('web', { freeSlots: planned, seen: new Set(['p1']) });
+    const given = await Promise.all(Array.from({ length: 9 }, () => take()));
+    assert.equal(given.filter((it) => it === 'r2').length, left);
+  });
+
 test('a slot is no longer reserved once a reconcile has seen its pod', async () => {
   const { slots, take, offer } = aLedger();
   offer(1);

@@ -20,6 +20,7 @@ import {
   revisionOf,
   type SourceContent,
 } from '../../../lib/sources/content.ts';
+import { limitSlots } from '../../../operator/act/restart.ts';
 import { describeNamespacePods } from '../../../operator/observe/pods/namespace-pods.ts';
 import {
   describeRevoked,
@@ -207,6 +208,7 @@ export class Fleet {
     const { progress, answer } = planned;
     if (this.cluster.refused.includes('status') && !isSameData(progress, before)) {
       this.failingSince ??= this.now;
+      limitSlots('web', { situation, selected: pods }, planned, this);
       return { ...planned, news: [], restarts: null };
     }
     this.failingSince = null;
