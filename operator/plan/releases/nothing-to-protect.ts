@@ -63,7 +63,8 @@ function areMostFailing(facts: Facts, owner: Owner, pods: readonly TargetPod[]):
  */
 function isEmptiedByRollout({ state, rollout }: Facts, owner: Owner): boolean {
   const { wanted, unavailable: maxUnavailable } = owner;
-  const mayLoseAllPods = wanted > 0 && maxUnavailable >= wanted;
+  // The workload may have been scaled up since it lost its pods.
+  const mayLoseAllPods = wanted > 0 && maxUnavailable > 0;
   if (!mayLoseAllPods || rollout.kind === 'Idle') return false;
   // The present rollout releases this workload in waves.
   return state.releases.some(
