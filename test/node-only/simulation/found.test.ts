@@ -235,3 +235,33 @@ test('a copy is not collected if only a status that the leader has not seen name
   const { failure } = await retell(LOST_STATUS_RESPONSE.split('\n'), false);
   assert.equal(failure, null);
 });
+
+const UNREADY_SOON_AFTER_START = `lag http 1 1 19000 down
+create
+policy waves=100% bake=0s handle=signal verify=yes timeout=60s
+join pod-1
+edit good-0
+rest
+edit good-1
+rest
+edit deaf-2
+show leader configmaps
+pass leader
+answer leader ok
+answer leader ok
+listen pod-1
+work pod-1
+hear pod-1 first
+listen pod-1
+work pod-1
+work pod-1
+work pod-1
+tick 1000
+edit good-0
+rest`;
+
+test('a new pod that was Ready is not starting any more when a reload makes it unready', async () => {
+  const { failure, log } = await retell(UNREADY_SOON_AFTER_START.split('\n'), false);
+  assert.equal(failure, null);
+  assert.match(log.join('\n'), /pod-1 <- deaf-2.*pod-1 <- good-0/s);
+});

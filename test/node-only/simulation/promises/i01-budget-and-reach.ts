@@ -80,13 +80,18 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
     const { policy, status, isRetry } = frame;
     const { pods, at } = operator.observed;
     const observedPod = pods.find(({ uid }) => uid === pod.uid);
-    const startedAt = Math.min(...(observedPod?.containers ?? []).flatMap(({ starts }) => starts));
+    const starts = (observedPod?.containers ?? []).flatMap((container) => container.starts);
+    const startedAt = Math.min(...starts);
+    // The app has finished its start, and something else, such as a reload, has made it unready.
+    const wasReadySinceStart =
+      starts.length > 0 && (observedPod?.unreadySince ?? 0) > Math.max(...starts);
     check(
       'no pod is assigned the candidate before its app has had time to start (I1)',
       isRetry ||
         observedPod === undefined ||
         rememberedIn(status).unhealthy.includes(pod.name) ||
         isAllReady(observedPod) ||
+        wasReadySinceStart ||
         at >= startedAt + timeoutOf(policy) ||
         assign.revision !== status.candidateRevision,
       () => `${pod.name} started ${at - startedAt} ms ago, and is not Ready`,
