@@ -49,7 +49,11 @@ export const UNPLAYED = 'unplayed';
 
 /** Each workload has its own recording, and is judged by itself. */
 type Scene = Context &
-  Cue & { readonly sides: readonly Side[]; readonly recordings: readonly Recording[] };
+  Cue & {
+    readonly sides: readonly Side[];
+    readonly recordings: readonly Recording[];
+    readonly lastRestart: { endedAt: number };
+  };
 
 /** A steady state must outlast the 2 s for which the operator waits before it acts on a change. */
 const STEADY_SECONDS = 4;
@@ -92,7 +96,7 @@ export async function playStory(context: Context, story: Story, cue: Cue): Promi
       const prefix = workloads.length > 1 ? it.padEnd(7) : '';
       return startRecording(stage.clock, history, () => viewTwins(it), traceFile, prefix);
     });
-    const scene = { ...context, ...cue, sides, recordings };
+    const scene = { ...context, ...cue, sides, recordings, lastRestart: { endedAt: 0 } };
     for (const step of story.steps) {
       history = commitStep(history, step);
       for (const { state } of recordings) state.history = history;
@@ -147,13 +151,22 @@ async function takeStep(scene: Scene, step: Step, git: Commit): Promise<unknown>
 }
 
 async function actOnBoth(scene: Scene, action: Action, git: Commit): Promise<void> {
+  const isRestart = action.verb === 'restart';
+  if (isRestart) await waitForNextSecond(scene.lastRestart.endedAt);
   note(scene, (facts, moment) => noteAction(facts, action, moment));
   const actOn = async (side: Side) => {
     const refusal = await act(side, action, git);
     if (refusal) trace(scene, `refused in ${side.namespace}: ${refusal}`);
   };
   await Promise.all(scene.sides.map(actOn));
+  if (isRestart) scene.lastRestart.endedAt = Date.now();
   note(scene, (facts, { at }) => noteStepDone(facts, at));
+}
+
+/** kubectl refuses a second restart in the same second, and that could hit only one side. */
+async function waitForNextSecond(after: number): Promise<void> {
+  const remainingMs = (Math.floor(after / 1000) + 1) * 1000 - Date.now();
+  if (remainingMs > 0) await sleep(remainingMs);
 }
 
 /** Also takes a sample, so that even the shortest step has one. */
