@@ -19,12 +19,24 @@ test('an outage wakes each controller that was refused, once', async () => {
   assert.deepEqual(await wakeAt(OUTAGE_AFTER_MS), []);
 });
 
-test('a controller is not woken if a reconcile has acted since its refusal', async () => {
-  const { unfinishedSince, wakeAt } = await refuseDeletes();
+test('a controller is not woken for pods that we have replaced since its refusal', async () => {
+  const { slots, unfinishedSince, wakeAt } = await refuseDeletes();
   unfinishedSince.clear();
+  slots.hold(uid, new Map());
   await wakeAt(0);
   unfinishedSince.set(uid, 0);
   assert.deepEqual(await wakeAt(OUTAGE_AFTER_MS), []);
+});
+
+test('a controller is woken once when a refused delete becomes allowed', async () => {
+  const { slots, unfinishedSince, wakeAt } = await refuseDeletes();
+  unfinishedSince.clear();
+  assert.deepEqual(await wakeAt(0), []);
+  slots.hold(uid, new Map(REFUSED.map((name) => [name, name === 'db-1' ? 'refused' : 'allowed'])));
+  // The controller of web has tried again by itself.
+  await slots.keeps(uid, 'web-2');
+  assert.deepEqual(await wakeAt(0), ['db-2']);
+  assert.deepEqual(await wakeAt(0), []);
 });
 
 test('a failed write does not keep other controllers from waking', async () => {
@@ -74,5 +86,5 @@ async function refuseDeletes() {
     await stop();
     return annotated;
   };
-  return { unfinishedSince, wakeAt };
+  return { slots, unfinishedSince, wakeAt };
 }

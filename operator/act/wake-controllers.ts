@@ -1,7 +1,8 @@
 /**
  * A StatefulSet's or DaemonSet's controller backs off for up to 17 minutes after refused deletes.
- * Usually that does not matter, because the operator replaces the pods. While a policy's reconciles
- * fail, only the controller can. Any change of a pod ends its backoff, so we annotate one.
+ * Usually that does not matter, because the operator replaces the pods. But the controller must try
+ * again when we allow its delete, and while a policy's reconciles fail. Any change of a pod ends
+ * its backoff, so we annotate one.
  */
 
 import { PODS, pathOf } from '../../lib/kube/client.ts';
@@ -38,7 +39,10 @@ export function wakeControllers(context: WakeContext): Pick<Queue, 'stop'> {
 
   async function wake({ namespace, name, uid }: Pod): Promise<void> {
     if (!lead.isLeading()) return;
-    log.info({ namespace, pod: name }, "the policy is failing: waking the pod's controller");
+    log.info(
+      { namespace, pod: name },
+      "a refused delete may pass now: waking the pod's controller",
+    );
     const annotations = { [WOKEN_ANNOTATION]: new Date(now()).toISOString() };
     await kube.patch(
       pathOf(PODS, { namespace, name }),

@@ -13,8 +13,8 @@ class PolicyDeletes {
   decisions: ReadonlyMap<string, Deletion> = new Map();
   /** Since when a question has been waiting for a reconcile. Null if one has run since. */
   askedAt: number | null = null;
-  /** The pods whose delete was refused since a reconcile last acted. */
-  refused = new Set<string>();
+  /** The pods whose last delete was refused. Their controller is backing off. */
+  readonly refused = new Set<string>();
   readonly waiters = new Waiters();
 }
 
@@ -60,20 +60,24 @@ export function createHeldDeletes(options: HeldDeletesOptions) {
         await awaitDecision(uid, state, pod);
       if (cannotDecide(uid, state)) return 'undecided';
       const isKept = isRefused(state, pod);
-      if (isKept && state.refused.size < MAX_REFUSED) state.refused.add(pod);
+      if (!isKept) state.refused.delete(pod);
+      else if (state.refused.size < MAX_REFUSED) state.refused.add(pod);
       return isKept;
     },
     /**
-     * By policy uid: the pods whose delete was refused just before an outage. Each is returned
-     * once.
+     * By policy uid: the pods whose delete was refused, and may pass now. It has been allowed
+     * since, or an outage has begun. Each is returned once.
      */
     takeStalled: (): ReadonlyMap<string, ReadonlySet<string>> => {
-      const stalled = new Map<string, ReadonlySet<string>>();
+      const stalled = new Map<string, Set<string>>();
       for (const [uid, state] of stateByPolicy) {
-        if (state.refused.size === 0) continue;
-        if (cannotDecide(uid, state)) stalled.set(uid, state.refused);
-        const hasActed = !unfinishedSince.has(uid) && state.askedAt === null;
-        if (hasActed || stalled.has(uid)) state.refused = new Set();
+        const { refused, decisions, askedAt } = state;
+        const hasActed = !unfinishedSince.has(uid) && askedAt === null;
+        for (const pod of refused) {
+          const mayPass = cannotDecide(uid, state) || decisions.get(pod) === 'allowed';
+          if (mayPass) stalled.set(uid, (stalled.get(uid) ?? new Set<string>()).add(pod));
+          if (mayPass || (hasActed && !decisions.has(pod))) refused.delete(pod);
+        }
       }
       return stalled;
     },
