@@ -34,6 +34,7 @@ export type ActContext = ReportContext & {
 /** A part of the leader's memory between reconciles. runtime/context.ts describes each field. */
 type ActCache = {
   readonly uncountedDeletes: Expiring<boolean>;
+  readonly justReplaced: Expiring<true>;
   readonly wrote: (policy: ReloadPolicy, at: Millis) => void;
   readonly wroteAt: (uid: string) => Millis | null;
   readonly failingSince: ReadonlyMap<string, Millis>;

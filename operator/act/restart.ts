@@ -19,12 +19,16 @@ import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/po
 import type { Pod } from '../../lib/kube/pods.ts';
 import { matches } from '../../lib/kube/selector.ts';
 import type { CallOptions } from '../../lib/kube/transport.ts';
+import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
 import type { Millis, Plan, Restarts } from '../../lib/model/situation.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { ActContext } from './act-context.ts';
 
 /** The delay before a failed replacement is retried. No watch reports when it would be admitted. */
 const RETRY_MS: Millis = 5_000;
+
+/** The watch shows our own delete of a pod well within this time. */
+const MAX_WATCH_LAG_MS: Millis = 5_000;
 
 /**
  * A new leader normally sees the previous leader's changes within milliseconds. New pods wait at
@@ -123,6 +127,8 @@ export async function restart(
     if (pod === undefined) continue;
     const result = await tryTo(step.what, pod, () => step.run(pod), context);
     if (result.kind !== 'done') isDone = false;
+    else if (pod.owner !== null && ownsPodsDirectly(pod.owner))
+      context.cache.justReplaced.set(pod.uid, true, context.now() + MAX_WATCH_LAG_MS);
     if (result.kind === 'refused') refused.set(step.uid, result.message);
   }
   context.cache.unreplaced.set(policy.metadata.uid, refused);

@@ -1,5 +1,6 @@
 /** The fifth step of a reconcile: it carries out the plan. */
 
+import type { Pod } from '../../lib/kube/pods.ts';
 import type { Millis, Plan } from '../../lib/model/situation.ts';
 import { earliest } from '../../lib/model/words.ts';
 import { checkHandles } from '../act/check-handles.ts';
@@ -36,7 +37,7 @@ export async function act(
   if (mayChangeDriver && hasNewRevision) return null;
   const { uid } = policy.metadata;
   const { cache } = context;
-  context.slots.hold(uid, planned.deletions);
+  context.slots.hold(uid, deferIfOutdated(observed, planned, context));
   // `restarts` is null only for a policy that observes. A policy with sidecars has it too.
   if (restarts === null) {
     markFinished(uid, new Set(), context);
@@ -57,6 +58,20 @@ export async function act(
   }
   const shieldAgainAt = await shieldPods(observed, planned.shielded, context);
   return earliest([tryAgainAt, sizeAgainAt, shieldAgainAt]);
+}
+
+/**
+ * Allows no delete while the plan has counted on a pod that we have already deleted. The watch will
+ * report that pod, and start the next reconcile.
+ */
+function deferIfOutdated(
+  { selected }: Observed,
+  { deletions }: Plan,
+  { cache }: Context,
+): Plan['deletions'] {
+  const isUnseen = ({ uid, terminating }: Pod) => !terminating && cache.justReplaced.get(uid);
+  if (deletions.size === 0 || !selected.some(isUnseen)) return deletions;
+  return new Map([...deletions].map(([pod, it]) => [pod, it === 'allowed' ? 'deciding' : it]));
 }
 
 /** The workloads that may not delete a pod, although our own delete of that pod was refused. */

@@ -93,6 +93,8 @@ export function createLeaderCache(now: () => Millis) {
      * of an eviction.
      */
     uncountedDeletes: createExpiring<boolean>(Infinity, now),
+    /** By uid: the pods of StatefulSets and DaemonSets that we have just deleted or evicted. */
+    justReplaced: createExpiring<true>(Infinity, now),
     /**
      * By source and digest: the uid of the policy that is about to roll that edit out. Other
      * policies with the same source wait for it.

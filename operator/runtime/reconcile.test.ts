@@ -155,7 +155,7 @@ function aRelease(overrides: object = {}, kind = 'Deployment') {
     return expiresAt && (expiresAt - NOW) / 60_000;
   };
   const { listFailing } = createSlots({ ...context.cache, now: context.now });
-  return { cluster, expiryAt, listFailing };
+  return { cluster, expiryAt, listFailing, pods, templates };
 }
 
 test('only a reconcile whose writes succeed renews the hold of a moving rollout', async () => {
@@ -177,6 +177,25 @@ test('a hold is not renewed while our own deletes of pods are refused', async ()
   assert.deepEqual([await expiryAt(1.5), await expiryAt(3)], [11, 11]);
   cluster.refusesPods = false;
   assert.equal(await expiryAt(4), 14);
+});
+
+test('a controller may delete no pod until the watch shows our own delete', async () => {
+  let decisions = new Map<string, string>();
+  const hold = (_: string, latest: typeof decisions) => (decisions = latest);
+  const slots = { offer() {}, hold };
+  const { cluster, expiryAt, pods, templates } = aRelease({ slots }, 'DaemonSet');
+  await expiryAt(0);
+  await expiryAt(1);
+  // We have deleted the canary, and the watch lags. Now both pods are left to their controller.
+  cluster.refusesPods = true;
+  for (const pod of pods) pod.templateHash = '0';
+  templates.pop();
+  await expiryAt(1);
+  assert.deepEqual([...decisions.values()], ['deciding', 'deciding']);
+  // The watch shows the successors.
+  for (const pod of pods) pod.uid += '-next';
+  await expiryAt(1);
+  assert.deepEqual([...decisions.values()], ['allowed', 'allowed']);
 });
 
 test('the hold of a frozen release does not expire', async () => {

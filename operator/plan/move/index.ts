@@ -5,7 +5,12 @@ export { rollingOwners } from './busy-workloads.ts';
 export { addsSidecarsNow, replacesNow } from './choose-driver.ts';
 export { fateOfDetached } from './detached-without-policy.ts';
 export { NO_EXEMPTIONS, planExemptions } from './exemptions.ts';
-export { findShielded, judgeDeletions, whyUnwanted } from './judge-deletions.ts';
+export {
+  findOwnersAwaitingPods,
+  findShielded,
+  judgeDeletions,
+  whyUnwanted,
+} from './judge-deletions.ts';
 export { findLostNodeFailure, sayLostPods } from './lost.ts';
 export { revisionOfNewPod } from './new-pods.ts';
 export { nextInReleases } from './release.ts';

@@ -3,17 +3,21 @@
  * the waves, the webhook refuses those deletes. `unwanted` lists the pods that a controller would
  * delete.
  *
- * | Answer     | When                                      | The webhook                         |
- * | ---------- | ----------------------------------------- | ----------------------------------- |
- * | `allowed`  | a scale-down, or a template without waves | lets the delete through             |
- * | `surplus`  | a DaemonSet's pod is on the wrong node    | allows one after we have recounted  |
- * | `deciding` | an edit may still follow the new template | waits a moment for the final answer |
- * | `refused`  | the template needs its waves              | refuses the delete                  |
+ * | Answer     | When                                       | The webhook                         |
+ * | ---------- | ------------------------------------------ | ----------------------------------- |
+ * | `allowed`  | a scale-down, or a template without waves  | lets the delete through             |
+ * | `surplus`  | a DaemonSet's pod is on the wrong node     | allows one after we have recounted  |
+ * | `deciding` | an edit may still follow the new template  | waits a moment for the final answer |
+ * | `refused`  | the template needs waves, or a pod is away | refuses the delete                  |
  */
 
-import type { Deletion, Plan, UnwantedPod } from '../../../lib/model/situation.ts';
+import type { Deletion, Millis, Plan, UnwantedPod } from '../../../lib/model/situation.ts';
+import { byOwner, isDown, isServing, isSince, isYetToServe } from '../pods/index.ts';
 import { hasTemplateFailed, isAwaitingEdit, isUnbounded } from '../releases/index.ts';
 import type { View } from '../state/index.ts';
+
+/** After this time, a new template no longer waits for a pod that is away. */
+const AWAIT_PODS_MS: Millis = 60_000;
 
 type PodPlacement = {
   /** The DaemonSet's selectors do not match the pod's node. */
@@ -35,18 +39,44 @@ export function whyUnwanted(pod: PodPlacement): UnwantedPod['why'] | null {
 }
 
 /** Says which pods a StatefulSet or DaemonSet may delete. The webhook refuses the other deletes. */
-export function judgeDeletions(view: View): Plan['deletions'] {
+export function judgeDeletions(view: View, awaiting: Map<string, Millis>): Plan['deletions'] {
   const { unwanted = [], releases, rollout } = view;
   const releaseByOwner = new Map(releases.map((it) => [it.owner.name, it]));
   const judge = ({ owner, why }: UnwantedPod): Deletion => {
     if (why === 'misplaced') return 'surplus';
     const release = releaseByOwner.get(owner);
     const isHeldToWaves = release !== undefined && !isUnbounded(release, rollout);
-    if (why === 'scaledDown' || !isHeldToWaves) return 'allowed';
+    if (why === 'scaledDown') return 'allowed';
+    if (!isHeldToWaves) return awaiting.has(owner) ? 'refused' : 'allowed';
     const mayEditFollow = release.stage === 'waiting' && isAwaitingEdit(release, view);
     return mayEditFollow ? 'deciding' : 'refused';
   };
   return new Map(unwanted.map((pod) => [pod.name, judge(pod)]));
+}
+
+/**
+ * By workload: until when its controller must wait for a pod that is missing or starting. We may
+ * have taken that pod just as the template came. The controller may have chosen its own pod before
+ * that, and a Parallel StatefulSet ignores lower ordinals. A pod that is down is not awaited,
+ * because the template may be its fix. Once a new pod serves, the controller sets the pace.
+ */
+export function findOwnersAwaitingPods(view: View): Map<string, Millis> {
+  const podsOf = byOwner(view.situation.pods);
+  const deleting = new Set(view.unwanted?.map(({ owner }) => owner));
+  const untilByOwner = new Map<string, Millis>();
+  for (const owner of view.workloads) {
+    const [template] = owner.templates;
+    if (template === undefined || !deleting.has(owner.name)) continue;
+    const until = template.since + AWAIT_PODS_MS;
+    const pods = podsOf(owner);
+    const isPodMissing = owner.missing > 0 && owner.stuck === null;
+    const isPodAway = isPodMissing || pods.some((pod) => isYetToServe(pod) && !isDown(pod, view));
+    if (view.now >= until || !isPodAway) continue;
+    const updated = pods.filter((pod) => pod.template === template.name && isServing(pod));
+    const isUnderWay = updated.some(({ bornAt }) => isSince(bornAt, template.since));
+    if (!isUnderWay) untilByOwner.set(owner.name, until);
+  }
+  return untilByOwner;
 }
 
 /**

@@ -21,6 +21,7 @@ import {
   assignRevisions,
   assignToSidecars,
   findOnRefusedContent,
+  findOwnersAwaitingPods,
   findShielded,
   judgeDeletions,
   planExemptions,
@@ -92,12 +93,14 @@ export function plan(situation: Situation): Plan {
   const gates = view.rollout.kind === 'Baking' ? judgeGates(view) : [];
   const progress = storeState({ ...state, reasons: deriveReasons(view) });
   const { wakeAt: exemptionsAt, ...exempted } = planExemptions(situation, progress);
+  const awaiting = findOwnersAwaitingPods(view);
   const timers = [
     exemptionsAt,
     ...timersOfSteps(view, gates),
     ...sidecarTimes(view, assignments),
     ...replacementTimes(view),
     ...scalingTimes(view),
+    ...awaiting.values(),
   ];
   return {
     progress,
@@ -108,7 +111,7 @@ export function plan(situation: Situation): Plan {
     // Every driver is asked, because a release may have another driver than the policy's content.
     forSidecars: assignToSidecars(view, assignments),
     restarts: planRestarts(view, assignments),
-    deletions: judgeDeletions(view),
+    deletions: judgeDeletions(view, awaiting),
     shielded: findShielded(view),
     sets: sizeSets(view),
     measure: planMeasurement(view, assignments),

@@ -247,6 +247,22 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'fix-while-growing': {
     story: 'kind=StatefulSet replicas=2 bad=crash : bad-rename+image 12 edit scale=3 8 image',
   },
+  // The controller chooses its pod while our delete of another one is on its way.
+  'image-during-delete': {
+    story: 'kind=StatefulSet replicas=2 slow=8 : release 5 stall=delete 3 image',
+    copies: 2,
+  },
+  // The same for a DaemonSet. In half of the copies, the controller picks the same pod.
+  'daemon-image-during-delete': {
+    story: 'kind=DaemonSet replicas=2 slow=8 : release 5 stall=delete 3 image',
+    copies: 4,
+  },
+  // A Parallel StatefulSet would delete web-2 while the web-1 of our rollback is starting.
+  'revert-during-rollback': {
+    story:
+      'kind=StatefulSet replicas=2 strategy=Parallel slow=8 : bad-release+image 5 scale=3 stall=delete 12 stall=delete 10 revert',
+    copies: 2,
+  },
   'day-with-sidecar': {
     story: 'replicas=2 policy=sidecar : bad-edit rest edit rest release+image',
   },

@@ -194,7 +194,7 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
       countUnevenRemovals(verb, moment) +
       leftToChance +
       Number(meetsOurDelete) +
-      Number(takesExtraPod(action, moment)),
+      Number(takesExtraPod(action, moment) && !isFirstDeleteHeld(facts, git)),
     allUnevenRemovals: facts.allUnevenRemovals + countUnevenRemovals(verb, moment),
     podsPinnedEarly: changes.length > 0 ? unstarted : facts.podsPinnedEarly,
     podsToKeep: mustKeepPods ? uids : [],
@@ -325,6 +325,12 @@ function takesExtraPod({ verb, changes }: Action, { git, ours, plain }: Moment):
     verb === 'undo' || verb === 'restart' || changes.some(({ kind }) => kind !== 'edit');
   const areBothShort = [ours, plain].every((view) => readyPods(view).length < git.replicas);
   return git.strategy === 'Parallel' && isTemplate && areBothShort;
+}
+
+/** We hold a controller while a pod is starting, but not if that pod fails or we cannot act. */
+function isFirstDeleteHeld({ hadBadCommit, hadGap, refusal }: Facts, git: Commit): boolean {
+  const mayPodFail = hadBadCommit || !isGood(git) || git.quota > 0;
+  return !mayPodFail && !hadGap && refusal === null;
 }
 
 function countUnevenRemovals(verb: ActionVerb, { ours, plain }: Twins): number {
