@@ -94,6 +94,16 @@ for (const [isLabelled, generation, isRemoved, title] of [
     assert.equal(cache.unreplaced.get('p')?.size, 0);
   });
 
+test('a DaemonSet loses no further pod until the watch shows our last delete', async () => {
+  const { carryOut, evict, evicted } = aCluster({});
+  await evict('agent-1');
+  const replace = [{ uid: 'agent-2', pod: 'agent-2', way: 'evict' }] as const;
+  assert.equal(await carryOut(['agent-1', 'agent-2'], { replace }), 1_000 + 5_000);
+  assert.deepEqual(evicted, ['agent-1']);
+  await carryOut(['agent-2'], { replace });
+  assert.deepEqual(evicted, ['agent-1', 'agent-2']);
+});
+
 /** `errors` fails the removal of the named pods. `evict` returns the time to retry, or null. */
 function aCluster(
   errors: Readonly<Record<string, KubeError>>,
@@ -101,7 +111,7 @@ function aCluster(
 ) {
   const evicted: string[] = [];
   const writes: string[] = [];
-  const cache = createLeaderCache(Date.now);
+  const cache = createLeaderCache(() => 1_000);
   const context = {
     kube: {
       create: async (

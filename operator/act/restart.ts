@@ -120,8 +120,9 @@ export async function restart(
   offerSlots(observed, planned, restarts, context);
   const { policy, selected } = observed;
   const refused = new Map<string, string>();
-  let isDone = true;
-  for (const step of listSteps(observed, restarts, context)) {
+  const replace = withoutOutdated(observed, restarts.replace, context);
+  let isDone = replace.length === restarts.replace.length;
+  for (const step of listSteps(observed, { ...restarts, replace }, context)) {
     const pod = selected.find(({ uid }) => uid === step.uid);
     if (!context.lead.isLeading()) return null;
     if (pod === undefined) continue;
@@ -133,6 +134,29 @@ export async function restart(
   }
   context.cache.unreplaced.set(policy.metadata.uid, refused);
   return isDone ? null : context.now() + RETRY_MS;
+}
+
+/** The pods that we have already deleted, and that the watch still shows as they were. */
+export function findUnseenDeletes(
+  { selected }: Observed,
+  { cache }: Pick<ActContext, 'cache'>,
+): readonly Pod[] {
+  return selected.filter(({ uid, terminating }) => !terminating && cache.justReplaced.get(uid));
+}
+
+/** The plan has counted on a pod that is gone, so the other pods of its workload stay for now. */
+function withoutOutdated(
+  observed: Observed,
+  replace: Restarts['replace'],
+  context: ActContext,
+): Restarts['replace'] {
+  const unseen = new Set(replace.length === 0 ? [] : findUnseenDeletes(observed, context));
+  if (unseen.size === 0) return replace;
+  const owners = new Set([...unseen].map(({ owner }) => owner?.key));
+  const staying = new Set<string>();
+  for (const pod of observed.selected)
+    if (owners.has(pod.owner?.key) && !unseen.has(pod)) staying.add(pod.uid);
+  return replace.filter(({ uid }) => !staying.has(uid));
 }
 
 /**

@@ -1,11 +1,10 @@
 /** The fifth step of a reconcile: it carries out the plan. */
 
-import type { Pod } from '../../lib/kube/pods.ts';
 import type { Millis, Plan } from '../../lib/model/situation.ts';
 import { earliest } from '../../lib/model/words.ts';
 import { checkHandles } from '../act/check-handles.ts';
 import { publish } from '../act/publish.ts';
-import { restart } from '../act/restart.ts';
+import { findUnseenDeletes, restart } from '../act/restart.ts';
 import { shieldPods } from '../act/shield-pods.ts';
 import { writeSets } from '../act/write-bounds.ts';
 import type { Observed } from '../observe/observe.ts';
@@ -65,12 +64,11 @@ export async function act(
  * report that pod, and start the next reconcile.
  */
 function deferIfOutdated(
-  { selected }: Observed,
+  observed: Observed,
   { deletions }: Plan,
-  { cache }: Context,
+  context: Context,
 ): Plan['deletions'] {
-  const isUnseen = ({ uid, terminating }: Pod) => !terminating && cache.justReplaced.get(uid);
-  if (deletions.size === 0 || !selected.some(isUnseen)) return deletions;
+  if (deletions.size === 0 || findUnseenDeletes(observed, context).length === 0) return deletions;
   return new Map([...deletions].map(([pod, it]) => [pod, it === 'allowed' ? 'deciding' : it]));
 }
 
