@@ -5,6 +5,7 @@
  */
 
 import { withoutRenewed } from '../../lib/inject/pin.ts';
+import { MAX_WATCH_LAG_MS } from '../../lib/kube/cache.ts';
 import {
   findByName,
   type Kube,
@@ -26,9 +27,6 @@ import type { ActContext } from './act-context.ts';
 
 /** The delay before a failed replacement is retried. No watch reports when it would be admitted. */
 const RETRY_MS: Millis = 5_000;
-
-/** The watch shows our own delete of a pod well within this time. */
-const MAX_WATCH_LAG_MS: Millis = 5_000;
 
 /**
  * A new leader normally sees the previous leader's changes within milliseconds. New pods wait at
