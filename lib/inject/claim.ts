@@ -121,7 +121,7 @@ export function hasLeft(policy: ReloadPolicy): boolean {
   return policy.spec.mode === 'Leave' && hasReason(policy, 'Left');
 }
 
-export function hasReason({ status }: ReloadPolicy, ...codes: readonly string[]): boolean {
+export function hasReason({ status }: Judged, ...codes: readonly string[]): boolean {
   return status?.reasons?.some(({ reason }) => codes.includes(reason)) ?? false;
 }
 
@@ -291,8 +291,20 @@ function isUsedBy({ refersTo = [] }: Pod): (source: Source) => boolean {
   return (source) => isLive(source) || hasStable(source);
 }
 
+/** What a policy's status says about its sources. A plan that is not stored yet can say it, too. */
+type Judged = {
+  readonly status?:
+    | {
+        readonly sourceRevision?: string | undefined;
+        readonly stableRevision?: string | undefined;
+        readonly quarantined?: readonly { readonly revision: string }[] | undefined;
+        readonly reasons?: readonly { readonly reason: string }[] | undefined;
+      }
+    | undefined;
+};
+
 /** The sources have content that was refused, or stopped by the fleet. No pod should read it. */
-export function hasRefusedEdit(policy: ReloadPolicy): boolean {
+export function hasRefusedEdit(policy: Judged): boolean {
   const { sourceRevision, stableRevision, quarantined = [] } = policy.status ?? {};
   const isQuarantined = quarantined.some(({ revision }) => revision === sourceRevision);
   const isStopped = hasReason(policy, 'FleetStopped', 'FleetSourceFailed', 'StageHeld');
@@ -302,7 +314,7 @@ export function hasRefusedEdit(policy: ReloadPolicy): boolean {
 }
 
 /** The sources have refused or held content. No new pod gets it while the leader is away. */
-export function keepsLiveOut(policy: ReloadPolicy): boolean {
+export function keepsLiveOut(policy: Judged): boolean {
   const { sourceRevision, stableRevision } = policy.status ?? {};
   const isHeld = sourceRevision !== stableRevision && hasReason(policy, ...HOLDS);
   return isHeld || hasRefusedEdit(policy);

@@ -129,6 +129,8 @@ function createPolicyMaps() {
     failingSince: new Map<string, number>(),
     /** Since when reconciles have begun, and none has got as far as sizing ReplicaSets. */
     unfinishedSince: new Map<string, number>(),
+    /** The last plan saw an edit that the status lacks, and neither refused nor held it. */
+    hasFreeEdit: new Map<string, boolean>(),
     /** For each Deployment: since when the writes to its ReplicaSets have been refused. */
     unsizedSince: new Map<string, ReadonlyMap<string, Millis>>(),
     /** The held workloads for which the last plan could not be carried out. */

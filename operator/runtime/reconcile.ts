@@ -3,7 +3,7 @@
  * each step.
  */
 
-import { isGenerated } from '../../lib/inject/claim.ts';
+import { isGenerated, keepsLiveOut } from '../../lib/inject/claim.ts';
 import { hasLeftPods } from '../../lib/model/progress.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { earliest } from '../../lib/model/words.ts';
@@ -12,6 +12,7 @@ import { nextRenewalAt } from '../act/renew-holds.ts';
 import { limitSlots } from '../act/restart.ts';
 import { SecretsUnknownError } from '../observe/installation/rights.ts';
 import { type Observed, observe } from '../observe/observe.ts';
+import { liveRevision } from '../plan/state/index.ts';
 import { isTooEarlyToResume, plan } from '../plan/steps/index.ts';
 import { act, markUnfinished } from './act-step.ts';
 import { withLogCommands } from './app-log.ts';
@@ -75,6 +76,7 @@ async function runSteps(key: string, context: Context): Promise<Millis | null> {
 
   // 2. Plan the next step of the rollout.
   const proposal = propose(observed, context);
+  context.cache.hasFreeEdit.set(observed.policy.metadata.uid, hasFreeEdit(proposal));
 
   // 3. Keep the revisions that the plan needs.
   const kept = await keep(proposal, context);
@@ -109,4 +111,14 @@ function propose(seen: Observed, { fleets }: Context): Proposal {
   const planned = plan(observed.situation);
   fleets.claim(observed.policy, planned);
   return { observed, planned };
+}
+
+/** If the plan cannot be recorded, the webhook would keep this edit out for its predecessor. */
+function hasFreeEdit({ observed, planned }: Proposal): boolean {
+  const sourceRevision = liveRevision(observed.situation.source);
+  if (sourceRevision === null || sourceRevision === observed.policy.status?.sourceRevision)
+    return false;
+  const { stable, quarantined, reasons } = planned.progress;
+  const stableRevision = stable ?? undefined;
+  return !keepsLiveOut({ status: { sourceRevision, stableRevision, quarantined, reasons } });
 }

@@ -87,6 +87,25 @@ test('a new pod starts on the revision that the leader chooses, or on stable wit
   }
 });
 
+test('a new template reads the sources if the leader says that a free edit followed the held one', async () => {
+  const held = {
+    ...status,
+    sourceRevision: 'r2',
+    reasons: [{ reason: 'AwaitingApproval' as const }],
+    memory: { templates: ['web-old'] },
+  };
+  const kindOf = async (answer: 'away' | 'freeEdit', hash: string) => {
+    const ownerReferences = [{ kind: 'ReplicaSet', name: `web-${hash}`, controller: true }];
+    const metadata = { labels: { app: 'web', 'pod-template-hash': hash }, ownerReferences };
+    const pin = createPinning({ askSlot: async () => answer, newSlot: () => 'p-1' });
+    const pod = { ...webPod, metadata };
+    return (await pin({ policy: { ...policy, status: held }, pod, dryRun: false })).kind;
+  };
+  assert.equal(await kindOf('freeEdit', 'new'), 'none');
+  assert.equal(await kindOf('freeEdit', 'old'), 'pinned');
+  assert.equal(await kindOf('away', 'new'), 'pinned');
+});
+
 test('oversized pod fields do not enlarge the request to the leader', async () => {
   const asked: SlotQuestion[] = [];
   const askSlot = async (question: SlotQuestion) => {

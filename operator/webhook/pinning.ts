@@ -23,7 +23,13 @@ import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { startWithoutLeader } from '../plan/releases/index.ts';
-import { ANSWER_MS, type AskSlot, MAX_REFERENCES, SlotQuestion } from './slots/ask-slot.ts';
+import {
+  ANSWER_MS,
+  type AskSlot,
+  FREE_EDIT,
+  MAX_REFERENCES,
+  SlotQuestion,
+} from './slots/ask-slot.ts';
 
 export type PinningOptions = {
   readonly askSlot: AskSlot;
@@ -82,7 +88,7 @@ export function createPinning(options: PinningOptions): (request: PinRequest) =>
     const needsLeader =
       policy.status?.candidateRevision !== undefined || chooseStart(policy, pod) !== 'stable';
     const answer = await options.askSlot(questionFor(request), needsLeader && !dryRun);
-    const grant = answer === 'away' ? grantWithoutLeader(policy, pod, options) : answer;
+    const grant = grantFrom(answer, request, options);
     if (grant instanceof Problem) return { kind: 'none', message: grant.message };
     if (grant === null)
       return { kind: 'none', message: `policy ${policy.metadata.name} has no stable revision yet` };
@@ -115,7 +121,7 @@ async function pinAdditions(
   );
   if (!readsLive) return pod;
   const answer = await options.askSlot(questionFor({ ...request, dryRun: true }));
-  const grant = answer === 'away' ? grantWithoutLeader(policy, pod, options) : answer;
+  const grant = grantFrom(answer, request, options);
   if (grant === null || grant instanceof Problem) return pod;
   if (grant.revision !== pod.metadata?.annotations?.[REVISION_ANNOTATION]) return pod;
   return pinForPolicy(policy, pod, { ...grant, slot }) ?? pod;
@@ -153,21 +159,24 @@ function questionFor({
 }
 
 /**
- * Chooses the revision from the policy's status. Returns a Problem if the pod should read the live
- * sources, and null if there is no revision to pin it to.
+ * Chooses the revision from the policy's status, unless the leader has decided. Returns a Problem
+ * if the pod should read the live sources, and null if there is no revision to pin it to.
  */
-function grantWithoutLeader(
-  policy: ReloadPolicy,
-  pod: PodManifest,
+function grantFrom(
+  answer: Awaited<ReturnType<AskSlot>>,
+  { policy, pod }: PinRequest,
   { newSlot }: PinningOptions,
 ): PinOptions | Problem | null {
+  if (answer !== 'away' && answer !== FREE_EDIT) return answer;
   const { status } = policy;
   if (hasReason(policy, 'RevisionGone')) return null;
   // With sidecars, the status also lists the sources whose copy is missing or forged.
   if (policy.spec.handle.restartOn && hasReason(policy, 'RevisionNotKept')) return null;
   const { names, revoked } = status?.memory ?? {};
   const start = chooseStart(policy, pod);
-  if (start === 'live') return new Problem('no leader answers, so this pod reads the live objects');
+  // A free edit frees only the live sources. The status's candidate may still be refused.
+  if (chooseStart(policy, pod, answer === FREE_EDIT) === 'live')
+    return new Problem('no leader answers, so this pod reads the live objects');
   const name = start === 'stable' ? status?.stableRevision : status?.candidateRevision;
   const revision = status?.revisions?.find((it) => it.name === name);
   if (revision === undefined) return null;
@@ -181,11 +190,15 @@ function grantWithoutLeader(
 }
 
 /** The content that a new pod gets if no leader answers. */
-export function chooseStart(policy: ReloadPolicy, { metadata = {} }: PodManifest) {
+export function chooseStart(
+  policy: ReloadPolicy,
+  { metadata = {} }: PodManifest,
+  hasFreeEdit = false,
+) {
   const { status, spec } = policy;
   const known = {
     progress: progressOf(status) ?? INITIAL_PROGRESS,
-    isLiveKeptOut: keepsLiveOut(policy),
+    isLiveKeptOut: !hasFreeEdit && keepsLiveOut(policy),
     isNeverReplaced: status?.memory?.harm !== undefined,
     hasSidecar: spec.handle.restartOn !== undefined,
     templates: status?.memory?.templates,

@@ -73,6 +73,7 @@ export function createLeaderContext(
     failingSince: cache.failingSince,
     unfinishedSince: cache.unfinishedSince,
     unsizedSince: cache.unsizedSince,
+    hasFreeEdit: cache.hasFreeEdit,
     requestReconcile: (uid) => {
       const policy = policyWithUid(watches.policies.list(), uid);
       if (policy !== undefined) enqueue(keyOf(policy));

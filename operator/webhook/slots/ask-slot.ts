@@ -72,6 +72,13 @@ export const SlotAnswer = z
   })
   .nullable();
 
+/**
+ * The answer of a leader that cannot store its plans. The status decides, but the sources have
+ * changed since it was written, and their new content is neither refused nor held.
+ */
+export const FREE_EDIT = 'freeEdit';
+const SlotReply = SlotAnswer.or(z.literal(FREE_EDIT));
+
 /** Asks whether the pod of that name must stay. */
 export type HoldQuestion = z.output<typeof HoldQuestion>;
 export const HoldQuestion = SlotQuestion.pick({ policy: true, isHurried: true }).extend({
@@ -139,7 +146,7 @@ export type LeaderClientOptions = {
 export type AskSlot = (
   question: SlotQuestion,
   isForRollout?: boolean,
-) => Promise<SlotAnswer | 'away'>;
+) => Promise<SlotAnswer | typeof FREE_EDIT | 'away'>;
 export type AskDefer = (question: DeferQuestion) => Promise<number | 'away'>;
 export type AskFailing = () => Promise<ReadonlySet<string> | 'away'>;
 export type AskHold = (question: HoldQuestion) => Promise<boolean | 'away'>;
@@ -197,7 +204,7 @@ export function createLeaderClient(options: LeaderClientOptions) {
       ).finally(() => (failing = null))),
     askSlot: (question: SlotQuestion, isForRollout = false) =>
       askLeader(
-        { path: SLOT_PATH, question, schema: SlotAnswer },
+        { path: SLOT_PATH, question, schema: SlotReply },
         {
           timeoutFactor: SLOT_TIMEOUT_FACTOR,
           mayWait: isForRollout,

@@ -70,7 +70,7 @@ function aClient(
   });
   return async (question = QUESTION, isForRollout = false) => {
     const answer = await ask(question, isForRollout);
-    return answer === 'away' || answer === null ? answer : answer.revision;
+    return typeof answer === 'string' || answer === null ? answer : answer.revision;
   };
 }
 
@@ -133,6 +133,19 @@ test('a leader whose reconciles fail refuses deletes for 30 s, and then names th
   now = 30_000;
   assert.deepEqual(await askFailing(), new Set(['web']));
   assert.equal(await keepsPod(), 'away');
+});
+
+test('a leader whose reconciles fail tells the webhook of an edit that it does not hold', async () => {
+  const { port, state } = await aReplica('r1');
+  const since = new Map([['web', 0]]);
+  state.slots = createSlots({
+    now: () => 0,
+    failingSince: since,
+    unfinishedSince: since,
+    hasFreeEdit: new Map([['web', true]]),
+  });
+  const question = { ...QUESTION, template: 'web-next', isHurried: true };
+  assert.equal(await aLeaderClient(port).askSlot(question), 'freeEdit');
 });
 
 test('a flood of questions does not make the leader look absent', async () => {

@@ -21,6 +21,7 @@ import {
   DEFER_PATH,
   DeferQuestion,
   FAILING_PATH,
+  FREE_EDIT,
   HOLD_PATH,
   HoldQuestion,
   SLOT_PATH,
@@ -175,7 +176,8 @@ function createAnswerer({ slots, namespaceOf, deferMs, clock }: SlotPortOptions)
     return await withinLimits(question, async (isHurried) => {
       const isGivenUp = () => request.socket.destroyed;
       const grant = await leaderSlots.take(policy, { ...slotRequest, isHurried, isGivenUp });
-      return leaderSlots.isUndecided(policy, slotRequest) ? 'undecided' : grant;
+      if (!leaderSlots.isUndecided(policy, slotRequest)) return grant;
+      return leaderSlots.hasFreeEdit(policy) ? FREE_EDIT : 'undecided';
     });
   }
 

@@ -22,6 +22,7 @@ type SlotsOptions = {
   readonly failingSince?: ReadonlyMap<string, number>;
   readonly unfinishedSince?: ReadonlyMap<string, number>;
   readonly unsizedSince?: ReadonlyMap<string, ReadonlyMap<string, number>>;
+  readonly hasFreeEdit?: ReadonlyMap<string, boolean>;
   readonly newSlot?: () => string;
 };
 
@@ -31,6 +32,7 @@ export function createSlots({
   failingSince = new Map(),
   unfinishedSince = new Map(),
   unsizedSince = new Map(),
+  hasFreeEdit = new Map(),
   newSlot = randomUUID,
 }: SlotsOptions) {
   const isOutage = (since?: number | null) => now() >= (since ?? Infinity) + OUTAGE_AFTER_MS;
@@ -53,6 +55,7 @@ export function createSlots({
       const hasFailed = failingSince.has(uid) && unfinishedSince.has(uid);
       return hasFailed && !knowsPod(grants.lastOffer(uid), request);
     },
+    hasFreeEdit: (uid: string): boolean => hasFreeEdit.get(uid) === true,
     /**
      * The policies (by uid) and single Deployments whose plans have not been carried out for a
      * while.

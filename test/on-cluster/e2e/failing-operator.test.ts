@@ -39,9 +39,7 @@ for (const kind of ['Deployment', 'StatefulSet']) {
       await stays('no pod is started', () => fleet.started() === 4, 50_000);
 
       await fleet.upgrade({ version: 'v3', config: '3' }, { wait: false });
-      // The status says that the sources await an approval, and the webhook cannot see their new
-      // content. So they stay out, as docs/concepts/when-something-dies.md says.
-      await fleet.comesTo(...all(2, 'v3 1'));
+      await fleet.comesTo(...all(2, 'v3 3'));
     },
   );
 
