@@ -96,3 +96,28 @@ test('a policy is not Healthy between the end of an edit and the restart that ad
     ['Progressing', { reason: 'Pinning' }],
   );
 });
+
+test('after a restart beside a refused template, reverted content still needs its waves', async () => {
+  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves, releases: 'All' });
+  fleet.text = 'good 2';
+  await fleet.runs(100);
+  fleet.release('v2');
+  await fleet.runs(6);
+  fleet.say({ abort: { by: 'alice', reason: null } });
+  await fleet.runs(30);
+  fleet.cluster.webhook = 'unreachable';
+  fleet.drain(fleet.pods[0]?.uid ?? '');
+  await fleet.runs(5);
+  fleet.cluster.webhook = 'answers';
+  fleet.isPinning = true;
+  await fleet.runs(200);
+  assert.deepEqual([fleet.with('live'), fleet.progress?.outcome], [0, 'Succeeded']);
+
+  fleet.text = 'good 1';
+  fleet.release('v1');
+  await fleet.runs(100);
+  assert.equal(fleet.with('good 1'), 4);
+  fleet.text = 'good 2';
+  assert.ok(await fleet.runs(30, () => fleet.progress?.candidate != null));
+  assert.equal(fleet.progress?.noWaves, null);
+});

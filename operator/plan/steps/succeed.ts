@@ -1,7 +1,7 @@
 /** Active → Idle: the candidate becomes stable. */
 
 import { sayChecked } from '../judge/index.ts';
-import { hasRenewedSource, unpassedReleases } from '../releases/index.ts';
+import { hasRenewedSource, recordsOfRollout, unpassedReleases } from '../releases/index.ts';
 import {
   type ActiveView,
   causeOf,
@@ -46,5 +46,7 @@ function historyAfterSuccess(view: ActiveView): State['earlier'] {
   // so that going back to one of them needs waves.
   if (causeOf(rollout).renews || hasRenewedSource(view.source)) return [];
   if (rollout.noWaves === 'GoingBack') return historyAfterReturn(view, candidate);
-  return historyAfterAdvance(view, candidate, unpassedReleases(view));
+  // A template that only waits beside this rollout has not changed the target.
+  const hasMovedWorkload = recordsOfRollout(view).length > 0;
+  return historyAfterAdvance(view, candidate, hasMovedWorkload ? unpassedReleases(view) : []);
 }
