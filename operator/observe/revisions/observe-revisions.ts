@@ -25,7 +25,12 @@ import { loadContents } from './contents.ts';
 import { regroup } from './derived-revisions.ts';
 import { findRevoked, findStableWithNewSecrets } from './old-secrets.ts';
 import { renewalFirst } from './renewal-first.ts';
-import { observeRequests, observeUndoneChanges, wantedByWorkloads } from './wanted-revisions.ts';
+import {
+  observeRequests,
+  observeUndoneChanges,
+  wantedByCatchUp,
+  wantedByWorkloads,
+} from './wanted-revisions.ts';
 
 type Loaded = Awaited<ReturnType<typeof loadRevisions>>;
 
@@ -50,7 +55,8 @@ async function loadRevisions(listed: Listed, read: Reading, context: ObserveCont
   const { openRequests, requests, wanted: forRequests } = observeRequests(policy, reloads, context);
   const forWorkloads = wantedByWorkloads(policy, workloads, reloads, context);
   const { takenBack, wanted: forUndone } = observeUndoneChanges(policy, reloads, read);
-  const wanted = new Map([...forRequests, ...forUndone, ...forWorkloads]);
+  const forCatchUp = wantedByCatchUp(policy, reloads, read);
+  const wanted = new Map([...forRequests, ...forUndone, ...forCatchUp, ...forWorkloads]);
   const loaded = await loadContents(policy, read, wanted, context);
 
   // If a source was added or removed, `regroup` rebuilds the revisions under new names.

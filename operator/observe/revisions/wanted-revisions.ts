@@ -1,6 +1,7 @@
 /**
  * Lists the earlier revisions that a reconcile has to load: the target of an undo, those around an
- * undone change, and those that pods still run. contents.ts loads them.
+ * undone change, the one before an adopted change, and those that pods still run. contents.ts loads
+ * them.
  */
 
 import type { Reload } from '../../../crds/reload.ts';
@@ -80,6 +81,26 @@ export function wantedByWorkloads(
   const kept = keptRevisions(policy, reloads);
   const names = new Set(running.filter((name) => kept.has(name)).slice(0, MAX_RUNNING));
   return new Map([...kept].filter(([name]) => names.has(name)));
+}
+
+/**
+ * If the sources are edited during a catch-up: the revision before the adopted change. The planner
+ * makes it stable again, but only if it knows which pods run it. Old Secrets are not read again.
+ */
+export function wantedByCatchUp(
+  policy: ReloadPolicy,
+  reloads: readonly Reload[],
+  read: Reading,
+): Wanted {
+  const { stableRevision, candidateRevision } = policy.status ?? {};
+  const hasEdit = read.kind === 'present' && read.revision.name !== stableRevision;
+  if (!hasEdit || candidateRevision === undefined) return new Map();
+  const { startedBy, earlier } = rememberedIn(policy.status);
+  const name = earlier[0]?.revision;
+  if (startedBy?.kind !== 'CatchUp' || name === undefined) return new Map();
+  const sources = keptRevisions(policy, reloads).get(name);
+  const hasSameSecrets = sources !== undefined && withStableSecrets(policy, sources).name === name;
+  return new Map(hasSameSecrets ? [[name, sources]] : []);
 }
 
 /**
