@@ -11,8 +11,9 @@ import { startLoop } from '../../../lib/protocol/command-loop.ts';
 import { markQuote } from '../../../lib/text/quote.ts';
 import { until } from '../../../test/support/until.ts';
 import { nullIfFails, readOrEmpty } from '../../files/folder.ts';
+import { createHandleChecker } from '../../runtime/handle-checker.ts';
 import { passesProbe } from '../../runtime/repeat-probes.ts';
-import type { HandleContext } from '../kind.ts';
+import type { CheckContext, HandleContext } from '../kind.ts';
 import { readProcess } from '../processes.ts';
 import { exec } from './exec.ts';
 
@@ -197,4 +198,24 @@ test('a readiness probe that is a command is repeated, but only by its own sidec
   fs.writeFileSync(app.pathOf('ready'), '');
   await until('the probe passes', () => passes('fleet-reload'));
   assert.equal(await passes('fleet-reload-for-proxy'), false);
+});
+
+test('the check is repeated every minute, so a killed loop is reported before any edit', async (t) => {
+  const app = await createContainer(t, ['true']);
+  const faults: (string | null)[] = [];
+  const pauses: number[] = [];
+  const checker = createHandleChecker({
+    context: app.context as unknown as CheckContext,
+    sleep: async (ms) => {
+      if (pauses.push(ms) > 1) return checker.stop();
+      app.kill();
+      await until('the loop has ended', async () => (await app.precheck()).kind === 'failed');
+    },
+    send: ({ fault }) => faults.push(fault),
+  });
+  const handle = { kind: 'exec', container: 'app', timeoutMs: LONG_MS, verify: null };
+  await checker.start({ type: 'check', digest: 'd', handle, containerId: null, graceMs: 0 });
+  assert.deepEqual(pauses, [60_000, 3_000]);
+  assert.equal(faults[0], null);
+  assert.match(faults[1] ?? '', /^container app lacks the process that runs the command/);
 });
