@@ -31,6 +31,8 @@ export function createLoginChecker() {
   return {
     /** Returns a failure if the reload could not be verified, so that no file changes. */
     async beforeReload(assign: Assign, context: HandleContext): Promise<Failure | null> {
+      const missingKey = findMissingKey(assign.handle, context.logins);
+      if (missingKey !== null) return failedLogin('unavailable', missingKey);
       const logins = await Promise.all(
         listAccesses(assign.handle).map(({ auth }) => readMountedLogin(auth, context)),
       );

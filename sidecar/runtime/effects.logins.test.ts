@@ -50,8 +50,14 @@ test('the edit continues when the app has learned the login from elsewhere', asy
   assert.equal(await app.edit('2.1-1', 'new'), 'confirmed');
 });
 
+test('a CA that the pod has not mounted holds the edit before the app reloads', async (t) => {
+  const ca = { configMap: { name: 'trust', key: 'ca.crt' } };
+  const app = await anApp(t, 'OAuth2', 'old', { scheme: 'HTTPS', ca });
+  assert.equal(await app.edit('2.1', 'old'), 'held before the reload');
+});
+
 /** The app accepts the token `old`. The sidecar's Secret gives it `token`. */
-async function anApp(t: TestContext, type: 'Bearer' | 'OAuth2', token: string) {
+async function anApp(t: TestContext, type: 'Bearer' | 'OAuth2', token: string, tls: object = {}) {
   let accepted = 'old';
   let now = 0;
   const port = await listening(t, (method, url, _body, { headers }) => {
@@ -82,7 +88,11 @@ async function anApp(t: TestContext, type: 'Bearer' | 'OAuth2', token: string) {
       onResult = resolve;
       runner.run({ do: 'work', ticket: 1, work });
     });
-  const access = accessToWire({ scheme: 'HTTP', auth: { type, secret: { name: 'login' } } });
+  const access = accessToWire({
+    scheme: 'HTTP',
+    auth: { type, secret: { name: 'login' } },
+    ...tls,
+  });
   const verify = { kind: 'http', port, path: '/', jsonPath: null, equals: null, access } as const;
 
   /** Tries an edit with which the app accepts `newToken`. A failed edit is taken back. */
