@@ -49,6 +49,15 @@ test('a cache that was cut off is written again', (t) => {
   assert.equal(run('old', 'a'), 'new');
 });
 
+test('a cache with damaged bytes is written again', (t) => {
+  const { run, cache } = createHome(t);
+  run('old', 'a');
+  const bytes = readFileSync(cache);
+  writeFileSync(cache, bytes.fill('bad', bytes.indexOf('old'), bytes.indexOf('old') + 3));
+  assert.equal(run('new', 'a'), 'new');
+  assert.equal(run('old', 'a'), 'new');
+});
+
 test('the plugin runs if the cache cannot be written', (t) => {
   const { home, run } = createHome(t);
   writeFileSync(join(home, '.cache'), '');

@@ -12,13 +12,19 @@ import { Script } from 'node:vm';
 
 // An ESM import of node:fs reads all its getters, which load more modules.
 const fs = process.getBuiltinModule('node:fs');
+const { crc32 } = process.getBuiltinModule('node:zlib');
 
 // The build replaces both variables. The first is a function of `require` and `__filename`.
 const SOURCE = process.env['FLEETRELOAD_PLUGIN'] ?? '';
 const DIGEST = process.env['FLEETRELOAD_PLUGIN_DIGEST'] ?? '';
 
-/** V8 checks only the length of the source, so the cache begins with the digest. */
-const HEADER = Buffer.from(`${DIGEST} ${process.version} ${process.arch}\n`);
+/**
+ * The first line of the cache. It has the digest, because V8 checks only the length of the source.
+ * It has a checksum, because V8 crashes on damaged code.
+ */
+function formatHeader(code: Buffer): string {
+  return `${DIGEST} ${process.version} ${process.arch} ${crc32(code)}\n`;
+}
 
 function cachePath(): string {
   const folder = process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache');
@@ -33,9 +39,9 @@ function readCache(): Buffer | undefined {
     const isPrivate = uid === process.getuid?.() && (mode & 0o077) === 0;
     const bytes = isPrivate ? fs.readFileSync(file) : Buffer.alloc(0);
     fs.closeSync(file);
-    return bytes.subarray(0, HEADER.length).equals(HEADER)
-      ? bytes.subarray(HEADER.length)
-      : undefined;
+    const codeStart = bytes.indexOf('\n') + 1;
+    const code = bytes.subarray(codeStart);
+    return bytes.toString('utf8', 0, codeStart) === formatHeader(code) ? code : undefined;
   } catch {
     return undefined;
   }
@@ -50,11 +56,16 @@ function writeCache(script: Script): void {
     if (fs.statSync(homedir()).uid !== process.getuid?.()) return;
     fs.mkdirSync(dirname(path), { recursive: true });
     draft = `${path}.${process.pid}`;
-    const bytes = Buffer.concat([HEADER, script.createCachedData()]);
+    const code = script.createCachedData();
+    const bytes = Buffer.concat([Buffer.from(formatHeader(code)), code]);
     fs.writeFileSync(draft, bytes, { flag: 'wx', mode: 0o600, flush: true });
     fs.renameSync(draft, path);
   } catch {
-    if (fs.existsSync(draft)) fs.unlinkSync(draft);
+    try {
+      fs.unlinkSync(draft);
+    } catch {
+      // There is no draft, or the disk does not allow this either.
+    }
   }
 }
 
