@@ -174,7 +174,23 @@ export function outageOf(request: string, error: unknown): KubeError {
 /** The words for the `cause` of an outage, such as `connect ECONNREFUSED 127.0.0.1:1`. */
 export function sayNetworkError(error: unknown): string {
   const { code, message } = error as { code?: string; message?: string };
-  return message || code || String(error);
+  // Node's advice does not help, because the credentials name the CA.
+  return message?.replace(/; if the root CA is installed locally.*/, '') || code || String(error);
+}
+
+/**
+ * The `cause` of an outage that may not be the API server's fault: the credentials cannot be read,
+ * or a request through a proxy has failed. It keeps the `code` of the original error.
+ */
+export class AccessError extends Error {
+  readonly part: 'credentials' | 'proxy';
+  readonly code: string | undefined;
+
+  constructor(part: AccessError['part'], message: string, cause: unknown) {
+    super(message, { cause });
+    this.part = part;
+    this.code = (cause as { code?: string }).code;
+  }
 }
 
 /** The part of a denial that names the webhook or policy. The rest may quote the object. */

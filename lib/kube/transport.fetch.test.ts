@@ -29,6 +29,17 @@ test('a redirect is not followed', async (t) => {
   assert.deepEqual(paths, ['/proxy', '/proxy?watch=true']);
 });
 
+for (const [status, message] of [
+  [407, /407 Proxy Authentication Required$/],
+  [421, /421 Misdirected Request$/],
+] as const)
+  test(`a ${status} is an outage that names its status`, async (t) => {
+    const kube = await start(t, (_, response) => response.writeHead(status).end());
+    const expected = { kind: 'outage', status: null, reason: 'NoAnswer', message };
+    await assert.rejects(kube.get('/pods'), expected);
+    await assert.rejects(kube.watch('/pods', { signal: t.signal }), expected);
+  });
+
 test('a write that gets a 401 is a refusal, and is sent once', async (t) => {
   let requests = 0;
   const kube = await start(t, (_, response) => {

@@ -14,7 +14,15 @@ import { Agent, type buildConnector, type Dispatcher, ProxyAgent } from 'undici'
 import { readAtMost, sizeOfJson } from '../limits/limiters.ts';
 import { parseJson } from '../text/json.ts';
 import type { Credential, Credentials } from './credentials.ts';
-import { type ApiStatus, KubeError, outageOf, refusalOf, unanswered } from './errors.ts';
+import {
+  AccessError,
+  type ApiStatus,
+  KubeError,
+  outageOf,
+  refusalOf,
+  sayNetworkError,
+  unanswered,
+} from './errors.ts';
 
 type RawRequest = {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
@@ -70,12 +78,16 @@ export function createTransport(credentials: Credentials, userAgent: string) {
       for (const [name, value] of Object.entries(headers)) context.setHeaderParam(name, value);
       context.setBody(request.body as string | undefined);
       context.setSignal(request.signal);
-      context.setDispatcher(
+      const { dispatcher, explainFailure } =
         request.over === 'watch'
           ? dispatchOnce(usedSession.watches, { origin, ...WATCH_TIMEOUTS })
-          : dispatchOnce(usedSession.calls, { origin }),
-      );
-      const response = await library.send(context).toPromise().catch(throwCause);
+          : dispatchOnce(usedSession.calls, { origin });
+      context.setDispatcher(dispatcher);
+      const response = await library
+        .send(context)
+        .toPromise()
+        .catch(explainFailure)
+        .catch((error: unknown) => throwWithProxy(error, usedSession.credential.route));
       // The token may have been rotated, so the next request reads the credentials again.
       if (response.httpStatusCode === 401 && session === usedSession)
         session = { ...usedSession, readAt: Number.NEGATIVE_INFINITY };
@@ -96,13 +108,34 @@ export function createTransport(credentials: Credentials, userAgent: string) {
  * cannot turn that off. A tenant's Service behind the API server's proxy could then direct a
  * request with our login to any path.
  */
-function dispatchOnce(pool: Dispatcher, options: Partial<Dispatcher.DispatchOptions>): Dispatcher {
+function dispatchOnce(pool: Dispatcher, options: Partial<Dispatcher.DispatchOptions>) {
   let isSent = false;
-  return pool.compose((dispatch) => (request, handler) => {
+  let status = 0;
+  const dispatcher = pool.compose((dispatch) => (request, handler) => {
     if (isSent) throw new Error('the answer is a redirect, which is not followed');
     isSent = true;
+    const onResponseStart = handler.onResponseStart?.bind(handler);
+    handler.onResponseStart = (controller, statusCode, ...rest) => {
+      status = statusCode;
+      onResponseStart?.(controller, statusCode, ...rest);
+    };
     return dispatch({ ...request, ...options }, handler);
   });
+  // `fetch` does not return these answers. It fails on a 407, and sends again after a 421.
+  const explainFailure = (error: unknown): never => {
+    if (status === 407) throw new Error('a proxy sent 407 Proxy Authentication Required');
+    if (status === 421) throw new Error('the server sent 421 Misdirected Request');
+    throwCause(error);
+  };
+  return { dispatcher, explainFailure };
+}
+
+/** Names only the proxy's host, because its URL may contain a password. */
+function throwWithProxy(error: unknown, route: Credential['route']): never {
+  if (route.type !== 'proxy' && route.type !== 'socks') throw error;
+  const { host } = new URL(route.uri);
+  const message = `the connection through the proxy-url ${host} failed: ${sayNetworkError(error)}`;
+  throw new AccessError('proxy', message, error);
 }
 
 /**
@@ -143,7 +176,9 @@ type Session = {
  */
 async function renew(last: Session | null, credentials: Credentials): Promise<Session> {
   const readAt = performance.now();
-  const credential = await credentials.read();
+  const credential = await credentials.read().catch((error: unknown) => {
+    throw new AccessError('credentials', sayNetworkError(error), error);
+  });
   const { route } = credential;
   const hasSameRoute = last !== null && isDeepStrictEqual(last.credential.route, route);
   if (hasSameRoute) return { ...last, credential, readAt };
