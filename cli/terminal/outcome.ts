@@ -1,6 +1,6 @@
 /** The result of a command (exit code, stdout and stderr), and the words for its errors. */
 
-import { KubeError, sayNetworkError } from '../../lib/kube/errors.ts';
+import { AccessError, KubeError, sayNetworkError } from '../../lib/kube/errors.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
 /**
@@ -50,9 +50,40 @@ export function describeError(error: unknown): string {
   if (!(error instanceof KubeError)) return error.message;
   if (error.reason === 'UnknownKind')
     return 'the API server does not know the kinds of Fleet Reload: install its CRDs, or choose another --context';
+  const mistake = describeKubeconfigMistake(error);
+  if (mistake !== null) return mistake;
   if (error.status !== null) return error.summary;
+  if (error.cause instanceof AccessError) return error.cause.message;
   const why = error.cause === undefined ? error.summary : sayNetworkError(error.cause);
   return `the API server does not answer: ${why}`;
+}
+
+/** OpenSSL's codes for a certificate that no trusted CA has signed. */
+const UNKNOWN_CA = new Set([
+  'CERT_SIGNATURE_FAILURE',
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+]);
+
+/** Whether the CA or the login is wrong. A retry does not help then. */
+export function isKubeconfigMistake(error: unknown): boolean {
+  return error instanceof KubeError && describeKubeconfigMistake(error) !== null;
+}
+
+function describeKubeconfigMistake({ reason, cause }: KubeError): string | null {
+  if (reason === 'Unauthorized')
+    return 'the API server does not accept your login: log in again, or check the user in the kubeconfig';
+  if (UNKNOWN_CA.has(reason))
+    return `the API server's certificate is not signed by the kubeconfig's CA (${sayNetworkError(cause)}): check certificate-authority-data in the kubeconfig`;
+  if (!(cause instanceof AccessError) || cause.part !== 'credentials') return null;
+  const { code, syscall, path } = cause.cause as NodeJS.ErrnoException;
+  const isProgramMissing = code === 'ENOENT' && syscall?.startsWith('spawn');
+  return isProgramMissing
+    ? `the kubeconfig's login program ${path} was not found: install it, or correct exec.command`
+    : `the credentials cannot be read: ${cause.message.trim()}`;
 }
 
 /** The largest edit distance of a suggestion. The limit is lower for short names. */
