@@ -11,6 +11,7 @@ import { connectAs, type Kube, listInPages } from '../../lib/kube/client.ts';
 import { findCredentials, loadKubeconfig, readKubeconfig } from '../../lib/kube/credentials.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { VERSION } from '../../lib/process/process.ts';
+import { isKubeconfigMistake } from '../terminal/outcome.ts';
 
 /**
  * The field manager of our writes. In `managedFields`, it tells the plugin's writes from the
@@ -111,6 +112,11 @@ export async function isAllowed(kube: Kube, resourceAttributes: object): Promise
 
 const POLL_INTERVAL_MS = 500;
 
+/** Whether this is an outage that may end without the user's help. */
+export function isRetryable(error: unknown): boolean {
+  return error instanceof KubeError && error.kind === 'outage' && !isKubeconfigMistake(error);
+}
+
 /**
  * Calls `attempt` until it returns a value other than null. Returns null after `timeoutMs`. An
  * outage of the API server is retried, and thrown if it lasts until then. Unlike a watch, polling
@@ -128,7 +134,7 @@ export async function poll<T>(
       const answer = await attempt();
       if (answer !== null || isOver()) return answer;
     } catch (error) {
-      if (isOver() || !(error instanceof KubeError) || error.kind !== 'outage') throw error;
+      if (isOver() || !isRetryable(error)) throw error;
     }
     await sleep(intervalMs);
   }

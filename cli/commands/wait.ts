@@ -10,7 +10,7 @@ import { isGenerated } from '../../lib/inject/claim.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { type AwaitedEdit, isSameEdit, readEdit } from '../cluster/awaited-edit.ts';
-import { type Cluster, waitUntil } from '../cluster/cluster.ts';
+import { type Cluster, isRetryable, waitUntil } from '../cluster/cluster.ts';
 import { readFailure } from '../cluster/failure.ts';
 import { getPolicy, resolvePolicy } from '../cluster/objects.ts';
 import {
@@ -23,7 +23,7 @@ import {
 import { judgeRelease, type WorkloadProgress } from '../cluster/release.ts';
 import { renderFailure } from '../show/failure.ts';
 import { createProgressView, type ProgressView } from '../show/wait-progress.ts';
-import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
+import { describeError, done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { type ClusterCall, multiClusterCommand, runInEach, timeoutOption } from './command.ts';
 
 type Options = {
@@ -64,7 +64,7 @@ export const wait = multiClusterCommand<Options>(
       timeoutOption('how long to wait at most', '10m'),
     ],
     exitCodes:
-      '0 all pods run the edit; 1 the edit failed, here or earlier in its fleet, or was undone, or pods fail; 2 the command line is wrong; 3 all pods have the new files, but nothing confirmed that the apps loaded them (set handle.verify, or use --allow-unconfirmed; a gate does not count); 4 a later edit has replaced this one; 5 the pods are not protected, so nothing has judged the edit on them; 6 --timeout has passed (this does not stop the rollout).',
+      '0 all pods run the edit; 1 the edit failed, here or earlier in its fleet, or was undone, or pods fail, or the verdict could not be read, as after a connection or login error; 2 the command line is wrong; 3 all pods have the new files, but nothing confirmed that the apps loaded them (set handle.verify, or use --allow-unconfirmed; a gate does not count); 4 a later edit has replaced this one; 5 the pods are not protected, so nothing has judged the edit on them; 6 --timeout has passed (this does not stop the rollout).',
   },
   (call) => waitInCluster(call, new AbortController(), createProgressView(call.progressScreen)),
   (call) => {
@@ -110,6 +110,17 @@ const SUPERSEDED = 4;
 const UNPROTECTED = 5;
 const TIMED_OUT = 6;
 
+/** {@link waitUntil} retries after an outage without a word, so the view shows the error. */
+function showOutages(hasEnded: () => Promise<boolean>, name: string, view: ProgressView) {
+  return () =>
+    hasEnded().catch((error: unknown) => {
+      const message = `${describeError(error)}; retrying`;
+      if (isRetryable(error))
+        view.show([{ name, policy: null, progress: { kind: 'unseen', message } }]);
+      throw error;
+    });
+}
+
 /** Ends at the first failure, or when no workload is left to wait for. */
 async function waitForRelease(
   { cluster, options }: ClusterCall<Options>,
@@ -127,7 +138,7 @@ async function waitForRelease(
     view.show(pending);
     return false;
   };
-  await waitUntil(hasEnded, millis(options.timeout), RELEASE_POLL_MS);
+  await waitUntil(showOutages(hasEnded, release, view), millis(options.timeout), RELEASE_POLL_MS);
 
   if (has('failed')) {
     const failed = workloads.filter(({ progress }) => progress.kind === 'failed');
@@ -182,7 +193,7 @@ async function waitForPolicy(
 ): Promise<Outcome> {
   const { timeout, change, for: goal } = options;
   let state = NOT_POLLED;
-  await waitUntil(async () => {
+  const hasEnded = async () => {
     if (failure.signal.aborted) return true;
     state =
       change === undefined
@@ -191,7 +202,8 @@ async function waitForPolicy(
     if (state.isSuperseded || !isPending(state.progress)) return true;
     view.show([{ name, ...state }]);
     return false;
-  }, millis(timeout));
+  };
+  await waitUntil(showOutages(hasEnded, name, view), millis(timeout));
 
   const { policy, progress, isSuperseded } = state;
   if (isSuperseded)

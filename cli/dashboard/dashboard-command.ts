@@ -4,6 +4,7 @@
 
 import { once } from 'node:events';
 import { InvalidArgumentError, Option } from 'commander';
+import { POLICIES, pathIn } from '../../lib/kube/client.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies, listPoliciesIn, listReloads } from '../cluster/objects.ts';
@@ -11,7 +12,14 @@ import { observePods } from '../cluster/pods.ts';
 import { multiClusterCommand } from '../commands/command.ts';
 import { groupChanges, viewGroups } from '../show/change-groups.ts';
 import type { Screen } from '../show/screen.ts';
-import { done, type Outcome, refused, toProblem } from '../terminal/outcome.ts';
+import {
+  describeError,
+  done,
+  isKubeconfigMistake,
+  type Outcome,
+  refused,
+  toProblem,
+} from '../terminal/outcome.ts';
 import { createDashboard } from './dashboard.ts';
 import { createOverview, overviewOf } from './overview.ts';
 import type { Dashboard, ServeOptions } from './server.ts';
@@ -45,17 +53,34 @@ export const dashboard = multiClusterCommand<Options>(
       ]),
     ],
   },
-  async ({ cluster, options, screen }) => {
+  async ({ cluster, options, screen, print }) => {
     const { allNamespaces: everywhere = false, output } = options;
     if (output === 'json')
       return done(JSON.stringify(await readView(cluster, everywhere), null, 4));
     const scope = everywhere ? null : cluster.namespace;
-    return await untilCtrlC(screen, options, (serving) => createDashboard(cluster, scope, serving));
+    const check = (signal: AbortSignal) =>
+      checkAccess(cluster, everywhere, signal).catch((error: unknown) => {
+        if (isKubeconfigMistake(error)) throw error;
+        print(done('', describeError(error)));
+      });
+    return await untilCtrlC(screen, options, check, (serving) =>
+      createDashboard(cluster, scope, serving),
+    );
   },
-  async ({ clusters, options, screen }) => {
+  async ({ clusters, options, screen, print }) => {
     const { allNamespaces: everywhere = false, output } = options;
+    const check = (signal: AbortSignal) =>
+      Promise.all(
+        clusters.map(async ({ context, open }) => {
+          try {
+            await checkAccess(open(), everywhere, signal);
+          } catch (error) {
+            print(done('', `${context}: ${describeError(error)}`));
+          }
+        }),
+      );
     if (output !== 'json')
-      return await untilCtrlC(screen, options, (serving) =>
+      return await untilCtrlC(screen, options, check, (serving) =>
         createOverview(clusters, everywhere, serving),
       );
     const overview = overviewOf(
@@ -82,9 +107,23 @@ async function readView(cluster: Cluster, everywhere: boolean) {
   return { policies: await Promise.all(views), changes: viewGroups(groupChanges(policies)) };
 }
 
+/** Throws if the policies cannot be listed. The watches report their errors only on the page. */
+async function checkAccess({ kube, namespace }: Cluster, everywhere: boolean, signal: AbortSignal) {
+  try {
+    await kube.list(pathIn(POLICIES, everywhere ? null : namespace), {
+      query: { limit: 1 },
+      signal,
+    });
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+}
+
+/** `check` runs after the address is printed, so that a silent cluster does not delay the page. */
 async function untilCtrlC(
   screen: Screen,
   { port, actions }: Options,
+  check: (signal: AbortSignal) => Promise<unknown>,
   start: (options: ServeOptions) => Promise<Dashboard>,
 ): Promise<Outcome> {
   const stop = new AbortController();
@@ -92,6 +131,7 @@ async function untilCtrlC(
   try {
     const { url } = await start({ port, canAct: actions ?? false, signal: stop.signal });
     screen.write(`${url}\nOpen this address in a browser on this machine. Ctrl-C ends the page.\n`);
+    await check(stop.signal);
     if (!stop.signal.aborted) await once(stop.signal, 'abort');
     return done('');
   } catch (error) {
