@@ -93,11 +93,20 @@ export type StatusInput = {
 
 /** Lists the gaps, each with its remedy. The first one becomes the condition's reason. */
 export function findGaps(situation: Situation, input: StatusInput): readonly Gap[] {
-  const { pods } = situation;
+  const { pods, source } = situation;
   const { mistake } = input;
   const mistakes: Gap[] = mistake ? [{ reason: 'InvalidDelivery', text: mistake }] : [];
   const liveReason = whyAllLive(input);
   if (liveReason !== null) return [...mistakes, ...findLiveGaps(pods, liveReason)];
+  // A policy finds its sidecars by the names of its sources. After a typo in a name, the pods only
+  // seem to lack the sidecar, and a restart would not help.
+  const isSourceMissing = source.kind === 'held' && source.reason === 'SourceMissing';
+  const lacksSidecar = ({ uid }: TargetPod) =>
+    input.unguarded.has(uid) && isOlderThanPolicy(uid, input);
+  const inDoubt = isSourceMissing ? pods.filter(lacksSidecar) : [];
+  const fixSource = { text: 'create the missing source, or correct its name' };
+  if (inDoubt.length > 0)
+    return sayPods('Unmanaged', inDoubt, pods, 'are not protected', fixSource);
   const unprobed = pods.filter(({ uid }) => input.unprobed?.has(uid));
   const addProbe = {
     text: 'add one, because they stay Ready if an edit stops the app from serving',
@@ -236,19 +245,21 @@ function findEmptySelector(
 function findUnmanagedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
   // The gap `SidecarMissing` reports the pods with `readsLive`.
   const leftOut = pods.filter(({ managed, readsLive }) => !managed && !readsLive);
-  const isOlderThanPolicy = ({ uid }: TargetPod) =>
-    input.awaitingSidecar?.has(uid) || input.unsafeToRestart?.has(uid);
   const byRemedy = Map.groupBy(
-    leftOut.filter(isOlderThanPolicy),
+    leftOut.filter(({ uid }) => isOlderThanPolicy(uid, input)),
     (pod) => sayHowToAddSidecar(pod, input).text,
   );
   const older = [...byRemedy.values()].flatMap((group) => {
     const remedy = group[0] && sayHowToAddSidecar(group[0], input);
     return remedy ? sayPods('Unmanaged', group, pods, 'have no sidecar yet', remedy) : [];
   });
-  const others = leftOut.filter((pod) => !isOlderThanPolicy(pod));
+  const others = leftOut.filter(({ uid }) => !isOlderThanPolicy(uid, input));
   const why = explainLeftOut(others, input);
   return [...older, ...sayPods('Unmanaged', others, pods, 'are not protected', why)];
+}
+
+function isOlderThanPolicy(uid: Uid, input: StatusInput): boolean | undefined {
+  return input.awaitingSidecar?.has(uid) || input.unsafeToRestart?.has(uid);
 }
 
 /** The webhook's reason. It names a pod unless all these pods have the same one. */

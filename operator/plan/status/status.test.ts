@@ -387,6 +387,22 @@ test('pods that are older than a policy with a sidecar get the command that prot
   );
 });
 
+test('while a source is missing, no restart is advised: its name may have a typo', () => {
+  const source = { kind: 'held', reason: 'SourceMissing', message: 'it does not exist' } as const;
+  // With `mode: Pin`, a pod that awaits its sidecar counts as managed.
+  const { protection } = judge(['unpinned', 'plain'], {
+    situation: { source },
+    input: {
+      awaitingSidecar: new Set(['web-1']),
+      unsafeToRestart: new Map([['web-2', 'OnlyPodHoldsState']]),
+    },
+  });
+  assert.equal(
+    protection,
+    '2 of 2 pods are not protected (web-1, web-2): create the missing source, or correct its name',
+  );
+});
+
 test('while pods return from a failed edit, the policy is Degraded only if the sources still have that edit', () => {
   const failure = { reason: 'GateFailed', revision: 'r3' } as const;
   const quarantined = [{ ...failure, message: '500', at: NOW, rollout: 1, specs: '' }];
