@@ -64,16 +64,18 @@ export function findFailedContainer(pod: Pod, { named, since = 0, hasRefused }: 
   return { container, exit: container && hasExited(container) ? container.lastExit : undefined };
 }
 
+/** `sinceSeconds` leaves out older lines. It is relative, so a node's wrong clock does no harm. */
 export async function readFailedLog(
   kube: LogClient,
   pod: Pod,
   suspicion: Suspicion = {},
+  sinceSeconds?: number,
 ): Promise<AppLog> {
   const failed = findFailedContainer(pod, suspicion);
   const container = failed.container?.name ?? '';
   // A container that runs again has the crash in its previous log.
   const previous = failed.exit !== undefined && failed.container?.endedAt === null;
-  const log = await readTail(kube, pod, { container, previous });
+  const log = await readTail(kube, pod, { container, previous, sinceSeconds });
   return { pod: pod.name, container, lines: selectLines(log.replaceAll(COLOUR, '')) };
 }
 

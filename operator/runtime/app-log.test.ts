@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
+import type { CallOptions } from '../../lib/kube/client.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type { Observed } from '../observe/observe.ts';
 import { encryptFailedLog, keepFailedLog, withLogCommands } from './app-log.ts';
@@ -62,6 +63,7 @@ test('the log of a failed canary is encrypted, even if its pod uses no Secret', 
     },
     reloads: { get: () => ({ metadata: { namespace: 'shop', name: 'web-2', uid: 'r' } }) },
     cache: createLeaderCache(Date.now),
+    now: Date.now,
   } as unknown as Context;
 
   await keepFailedLog(
@@ -76,6 +78,29 @@ test('the log of a failed canary is encrypted, even if its pod uses no Secret', 
   assert.equal(kept?.log.encrypted.keyName, 'key');
   assert.doesNotMatch(JSON.stringify(kept), /hunter2/);
 });
+
+for (const [pin, expected, title] of [
+  [undefined, 32, 'the log of a reloaded pod begins with this rollout'],
+  [{ on: ['r2'] }, undefined, 'the log of a replaced pod is read from its start'],
+] as const)
+  test(title, async () => {
+    const observed = aRefusal({ fileWatch: {} });
+    const pods = observed.situation.pods.map((pod) => ({ ...pod, pin }));
+    const asked: unknown[] = [];
+    const watch = async (_: string, { query }: CallOptions) => {
+      asked.push(query?.['sinceSeconds']);
+      return Readable.from(['GET /orders 502']);
+    };
+    // The rollout began 30 s ago.
+    const context = { kube: { watch }, cache: createLeaderCache(Date.now), now: () => 40_000 };
+
+    await keepFailedLog(
+      { ...observed, situation: { ...observed.situation, pods } } as unknown as Observed,
+      { ...ROLLING, failed: { reason: 'GateFailed', message: '' } },
+      context as unknown as Context,
+    );
+    assert.deepEqual(asked, [expected]);
+  });
 
 for (const running of [{ revision: 'r2' }, null])
   test(`a refused template keeps its own pod's log, ${running ? 'with' : 'without'} sources`, async () => {
@@ -98,6 +123,7 @@ for (const running of [{ revision: 'r2' }, null])
     const context = {
       kube: { watch: async (path: string) => Readable.from([path]) },
       cache: createLeaderCache(Date.now),
+      now: Date.now,
     } as unknown as Context;
 
     const failed = { reason: 'GateFailed', message: '' } as const;

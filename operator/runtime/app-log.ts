@@ -72,6 +72,9 @@ function describeSuspicion({ policy, situation }: Observed, { refused }: TargetP
   return { named, since: situation.progress?.startedAt ?? 0, hasRefused: refused !== null };
 }
 
+/** The kubelet counts back from the time at which our request reaches it. */
+const LOG_MARGIN_SECONDS = 2;
+
 /**
  * Keeps the last log lines of a container that failed on the candidate, for the rollout's Reload.
  * It runs in the reconcile in which the candidate fails, before the rollback removes the pod.
@@ -79,7 +82,7 @@ function describeSuspicion({ policy, situation }: Observed, { refused }: TargetP
 export async function keepFailedLog(
   observed: Observed,
   progress: Progress,
-  { kube, cache }: Pick<Context, 'kube' | 'cache'>,
+  { kube, cache, now }: Pick<Context, 'kube' | 'cache' | 'now'>,
 ): Promise<void> {
   const { policy, pods, situation } = observed;
   const { rollout } = progress;
@@ -90,8 +93,16 @@ export async function keepFailedLog(
   );
   const chosen = failing ?? canaries[0];
   const pod = chosen && pods.get(chosen.uid);
-  const log =
-    pod && (await readFailedLog(kube, pod, describeSuspicion(observed, chosen)).catch(() => null));
+  if (chosen === undefined || pod === undefined) return;
+  // The log of a reloaded pod also has the errors of earlier rollouts. A replaced pod may have
+  // logged its error before this rollout began.
+  const { startedAt } = situation.progress;
+  const isReloaded = chosen.pin === undefined && startedAt !== null;
+  const sinceSeconds = isReloaded
+    ? Math.ceil(Math.max(0, now() - startedAt) / 1000) + LOG_MARGIN_SECONDS
+    : undefined;
+  const suspicion = describeSuspicion(observed, chosen);
+  const log = await readFailedLog(kube, pod, suspicion, sinceSeconds).catch(() => null);
   if (!log || log.lines.length === 0) return;
   const lines = [...quoteShapes(situation.measured), ...log.lines];
   cache.logsToEncrypt.set(policy.metadata.uid, { rollout, log: { ...log, lines } });
