@@ -68,6 +68,16 @@ test('a failure does not advise a revert to a revoked Secret', () => {
   assert.doesNotMatch(show([FAILURE, { reason: 'SecretRevoked', names: ['a'] }]), /revert/);
 });
 
+test('a refusal by an unusable handle does not blame the change', () => {
+  const conditions = [
+    { type: 'Protected', status: 'False', reason: 'HandleUnusable', message: '' },
+  ] as const;
+  const message = show([{ ...FIELDS, reason: 'PodRefused' } as Reason], { conditions });
+  assert.match(message, /; to correct spec.handle, run kubectl edit rp web -n shop$/);
+  assert.doesNotMatch(message, /revert/);
+  assert.match(show([FAILURE], { conditions }), /fix or revert the change/);
+});
+
 test('a failure that waits for a decision names the rollback', () => {
   assert.match(show([FAILURE, { reason: 'AwaitingDecision' }]), /reload abort web -n shop$/);
 });

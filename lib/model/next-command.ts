@@ -15,6 +15,8 @@ export type CommandArguments = {
   readonly frozenNamespace?: string | undefined;
   /** The sources still have a revision that was refused. */
   readonly isRefused?: boolean;
+  /** Sidecars have found that they cannot reload their apps with the policy's handle. */
+  readonly isHandleUnusable?: boolean;
 };
 
 /**
@@ -116,8 +118,10 @@ export function withNextCommand(
   const { phase, findings, conditions } = status;
   if (phase !== 'Paused' && phase !== 'Degraded') return status;
   const hasBareFinding = findings.length > 0 && !namesCommand(findings, reasons);
+  const isHandleUnusable = conditions.some(({ reason }) => reason === 'HandleUnusable');
   const command =
-    sayNextCommand(reasons, given) ?? (hasBareFinding ? DOCTOR({ ...given, name: '' }) : null);
+    sayNextCommand(reasons, { ...given, isHandleUnusable }) ??
+    (hasBareFinding ? DOCTOR({ ...given, name: '' }) : null);
   if (command === null) return status;
   // A long message is cut, and the command stays whole.
   const message = `${cut(status.message, maxLength - command.length - 2)}; ${command}`;
@@ -138,6 +142,10 @@ export function sayNextCommand(reasons: readonly Reason[], given: CommandArgumen
   });
   const first = entries.find(({ say }) => say !== FIX) ?? entries[0];
   const isRevoked = reasons.some(({ reason }) => reason === 'SecretRevoked');
+  const isHandleAtFault =
+    given.isHandleUnusable && reasons.some(({ reason }) => reason === 'PodRefused');
+  if (first?.say === FIX && isHandleAtFault && !isRevoked)
+    return `to correct spec.handle, run kubectl edit rp ${given.policy} -n ${given.namespace}`;
   return first?.say({ ...given, name: first.name, isRevoked }) ?? null;
 }
 
