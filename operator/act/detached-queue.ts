@@ -85,20 +85,23 @@ export function createDetached(context: ActContext, time?: Time) {
  * will do that.
  */
 async function settleDetached(pod: Pod, context: ActContext): Promise<void> {
+  const policy = replacingPolicy(pod, policiesIn(context.policies.list(pod.namespace)));
+  const attempt = (what: string, run: () => Promise<void>) =>
+    tryTo(what, pod, policy, run, context);
   const ownerUid = adopterUid(pod, context);
   if (ownerUid !== undefined) {
-    const adopted = await tryTo('adopt', pod, () => adopt(pod, ownerUid, context.kube), context);
+    const adopted = await attempt('adopt', () => adopt(pod, ownerUid, context.kube));
     if (adopted.kind === 'done') return;
   }
   if (isReplacedByPolicy(pod, context)) return;
   const action = await nextAction(pod, context);
   if (action === 'wait') return;
   if (action === 'delete') {
-    const deleted = await tryTo(action, pod, () => deletePod(pod, context.kube), context);
+    const deleted = await attempt(action, () => deletePod(pod, context.kube));
     // If only our deletes are refused, the ReplicaSet can still delete its surplus pod.
     if (deleted.kind !== 'refused' || !hasReplicaSet(pod, context)) return;
   }
-  await tryTo('give back', pod, () => returnToReplicaSet(pod, context), context);
+  await attempt('give back', () => returnToReplicaSet(pod, context));
 }
 
 function hasReplicaSet(pod: Pod, { templatesOf }: ActContext): boolean {

@@ -51,6 +51,17 @@ test('no retry is scheduled when all evictions succeed', async () => {
   assert.deepEqual(evicted, ['web-1', 'web-2']);
 });
 
+test('the log names the policy that replaces a pod, or cannot replace it', async () => {
+  const { evict, logged } = aCluster({
+    'web-1': new KubeError(DENIED, { status: 403, reason: 'Forbidden' }),
+  });
+  await evict('web-1', 'web-2');
+  assert.deepEqual(
+    logged.map(({ policy }) => policy),
+    ['web', 'web'],
+  );
+});
+
 test('the reconcile fails if the API server is unreachable', async () => {
   const { evict, evicted } = aCluster({
     'web-1': new KubeError('no answer', { status: null, reason: 'ECONNREFUSED' }),
@@ -111,6 +122,7 @@ function aCluster(
 ) {
   const evicted: string[] = [];
   const writes: string[] = [];
+  const logged: { policy?: string }[] = [];
   const cache = createLeaderCache(() => 1_000);
   const context = {
     kube: {
@@ -131,7 +143,7 @@ function aCluster(
     },
     slots: { offer() {} },
     lead: { isLeading: () => true },
-    log: { info() {} },
+    log: { info: (fields: object) => logged.push(fields) },
     now: () => 1_000,
     cache,
     isLabelled: () => isLabelled,
@@ -148,7 +160,7 @@ function aCluster(
         }) as Pod,
     );
     const observed = {
-      policy: { metadata: { uid: 'p' } },
+      policy: { metadata: { uid: 'p', name: 'web' } },
       contents: [],
       selected,
       references: null,
@@ -175,5 +187,5 @@ function aCluster(
   };
   const evict = (...names: readonly string[]) =>
     carryOut(names, { replace: names.map((uid) => ({ uid, pod: uid, way: 'evict' })) });
-  return { carryOut, evict, evicted, writes, cache };
+  return { carryOut, evict, evicted, writes, logged, cache };
 }

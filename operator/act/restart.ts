@@ -4,6 +4,7 @@
  * rolling update.
  */
 
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { withoutRenewed } from '../../lib/inject/pin.ts';
 import { MAX_WATCH_LAG_MS } from '../../lib/kube/cache.ts';
 import {
@@ -124,7 +125,7 @@ export async function restart(
     const pod = selected.find(({ uid }) => uid === step.uid);
     if (!context.lead.isLeading()) return null;
     if (pod === undefined) continue;
-    const result = await tryTo(step.what, pod, () => step.run(pod), context);
+    const result = await tryTo(step.what, pod, policy, () => step.run(pod), context);
     if (result.kind !== 'done') isDone = false;
     else if (pod.owner !== null && ownsPodsDirectly(pod.owner))
       context.cache.justReplaced.set(pod.uid, true, context.now() + MAX_WATCH_LAG_MS);
@@ -336,10 +337,11 @@ type OperationResult =
 export async function tryTo(
   what: string,
   { namespace, name }: Pod,
+  policy: ReloadPolicy | null,
   run: () => Promise<void>,
   { log }: Pick<ActContext, 'log'>,
 ): Promise<OperationResult> {
-  const fields = { namespace, pod: name, what };
+  const fields = { namespace, policy: policy?.metadata.name, pod: name, what };
   try {
     await run();
     if (what !== 'adopt') log.info(fields, 'pod is being replaced');
@@ -379,13 +381,13 @@ export async function returnToReplicaSet(
  * status is written, because the webhook reads the exemptions from it.
  */
 export async function removeFailed(
-  { selected }: Observed,
+  { policy, selected }: Observed,
   { remove }: Plan['exempted'],
   context: ActContext,
 ): Promise<void> {
   for (const { uid } of remove) {
     const pod = selected.find((it) => it.uid === uid);
     if (pod !== undefined && context.lead.isLeading())
-      await tryTo('delete', pod, () => deletePod(pod, context.kube), context);
+      await tryTo('delete', pod, policy, () => deletePod(pod, context.kube), context);
   }
 }
