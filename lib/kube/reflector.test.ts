@@ -231,6 +231,22 @@ test('Retry-After is honoured', async (t) => {
   assert.deepEqual(waits, [7_000]);
 });
 
+test('a short 429 is no warning, and the log says that the watch has recovered', async (t) => {
+  const refusals = [refusalOf('WATCH', 429, null, '1')];
+  const { server, store, waits, notes } = start(t, { refusals });
+  await server.streamList();
+  await store.synced;
+  assert.deepEqual(waits, []);
+  assert.match(notes.join('\n'), /^watch delayed: .*429.*\nwatch recovered$/);
+});
+
+test('a 429 that keeps coming is a warning', async (t) => {
+  const refusals = [1, 2, 3, 4].map(() => refusalOf('WATCH', 429, null, '1'));
+  const { waits, notes } = start(t, { refusals });
+  await until('the reflector warns', () => waits.length > 0);
+  assert.equal(notes.length, 3);
+});
+
 test('a watch that closes immediately counts as a failure', async (t) => {
   const { server, store, waits } = start(t, {}, { paceMs: 60_000, maxBackoffMs: 1 });
   const first = await server.streamList();
@@ -296,6 +312,7 @@ function start(
   const controller = new AbortController();
   const received: string[] = [];
   const waits: number[] = [];
+  const notes: string[] = [];
   let broken = '';
   const silent = () => {};
   const store = reflect({
@@ -312,7 +329,7 @@ function start(
     signal: controller.signal,
     log: {
       debug: silent,
-      info: silent,
+      info: (_, message) => notes.push(message),
       error: silent,
       warn: (fields) => waits.push((fields as { awayMs: number }).awayMs),
     },
@@ -332,6 +349,7 @@ function start(
     store,
     expectChanges,
     waits,
+    notes,
     stop: () => controller.abort(),
     throwOnChangeOf: (key: string) => void (broken = key),
   };

@@ -56,6 +56,11 @@ const TUNING = {
 export type Tuning = typeof TUNING;
 
 const NEW_RIGHT_RETRIES_MS = [50, 100, 200, 400];
+/**
+ * The API server answers 429 while its watch cache starts, as for a new CRD. That is no warning
+ * within these limits.
+ */
+const BRIEF_DELAY = { maxFailures: 3, maxWaitMs: 5_000 };
 const PAGE_SIZE = 500;
 /**
  * Options that list by a watch: an ADDED event for each object, then a bookmark. Neither side has
@@ -307,7 +312,8 @@ function finishList(reflector: Reflector, keys: ReadonlySet<string>, version: st
   reflector.synced.resolve();
 }
 
-function recordResponse({ health }: Reflector): void {
+function recordResponse({ options: { path, log }, health }: Reflector): void {
+  if (health.failing !== null) log.info({ path }, 'watch recovered');
   health.lastResponseAt = Date.now();
   health.failing = null;
 }
@@ -336,6 +342,12 @@ function recordFailure(reflector: Reflector, error: unknown): number {
       ? backoffMs(reflector.failuresInARow, { baseMs, maxMs, random })
       : retryAfterMs * (1 + random() / 10);
   const fields = { path: options.path, reason, failures: reflector.failuresInARow, awayMs: waitMs };
-  options.log.warn(fields, `watch interrupted: ${message}`);
+  const isBriefDelay =
+    error instanceof KubeError &&
+    error.status === 429 &&
+    reflector.failuresInARow <= BRIEF_DELAY.maxFailures &&
+    waitMs <= BRIEF_DELAY.maxWaitMs;
+  if (isBriefDelay) options.log.info(fields, `watch delayed: ${message}`);
+  else options.log.warn(fields, `watch interrupted: ${message}`);
   return waitMs;
 }
