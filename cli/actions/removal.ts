@@ -28,6 +28,7 @@ import { BUILT_IN_WORKLOADS } from '../../lib/kube/workloads.ts';
 import { COPY_LABEL } from '../../lib/sources/revisions.ts';
 import { MANAGER, waitUntil } from '../cluster/cluster.ts';
 import { CHART_LABEL, CRDS, DEPLOYMENTS, LEASES, WEBHOOKS } from '../cluster/operators.ts';
+import { hasUnseenWrite } from '../cluster/progress.ts';
 import { describeStaleWorkload, findStaleWorkloads } from '../cluster/stale-workloads.ts';
 
 /**
@@ -80,8 +81,10 @@ const BY_CHART_LABEL = { labelSelector: CHART_LABEL };
 const KEY_PREFIX = 'fleetreload.dev/';
 const DELETION_TIMEOUT_MS = 60_000;
 
+type Run = { readonly isDryRun: boolean };
+
 /** The phases, in order. Call a phase only after the steps of the previous phase have run. */
-export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[] = [
+export const phases: readonly ((kube: Kube, run: Run) => Promise<readonly RemovalStep[]>)[] = [
   warnOfEdits,
   async (kube) =>
     (await warnOfRefusedTemplates(kube, null)).map(({ message }) => ({ description: message })),
@@ -90,7 +93,7 @@ export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[
   deleteOperators,
   (kube) => deleteSteps(kube, ADMISSION_POLICY_KINDS, 'admission rules'),
   removeBounds,
-  reattachPods,
+  (kube) => reattachPods(kube),
   deleteRevisionCopies,
   orphanExternalCopies,
   unlabelNamespaces,
@@ -103,20 +106,37 @@ export const phases: readonly ((kube: Kube) => Promise<readonly RemovalStep[]>)[
 ];
 
 /** After the uninstall, new pods read the live sources, even if their content has not passed. */
-async function warnOfEdits(kube: Kube): Promise<readonly RemovalStep[]> {
+async function warnOfEdits(kube: Kube, { isDryRun }: Run): Promise<readonly RemovalStep[]> {
   const policies = await listObjects<ReloadPolicy>(kube, POLICIES);
-  return policies.flatMap((policy) => {
-    const { metadata, status } = policy;
-    const name = `policy ${metadata.namespace}/${metadata.name}`;
-    if (status?.phase === 'Degraded' || hasReason(policy, 'HeldByUndo') || hasRefusedEdit(policy))
-      return {
-        description: `fix the sources of ${name}, since new pods start on them, and they failed before: ${status?.message}`,
-      };
-    if (!hasUnfinishedEdit(policy)) return [];
-    return {
-      description: `check the unfinished edit of ${name}, since new pods start on it without a canary: ${status?.message}`,
-    };
+  const steps = policies.map(async (policy) => {
+    const { message, observedSources = [] } = policy.status ?? {};
+    const sources = observedSources.map(({ kind, name }) => `${kind} ${name}`).join(', ');
+    // The status advises commands that need the policy, and a real run deletes the policy.
+    const details = isDryRun ? message : sources;
+    const advice = await adviseOnEdit(kube, policy);
+    return advice === null ? [] : { description: details ? `${advice}: ${details}` : advice };
   });
+  return (await Promise.all(steps)).flat();
+}
+
+async function adviseOnEdit(kube: Kube, policy: ReloadPolicy): Promise<string | null> {
+  const { metadata, status: { phase, stableRevision, sourceRevision } = {} } = policy;
+  const name = `policy ${metadata.namespace}/${metadata.name}`;
+  const areSourcesStable = stableRevision !== undefined && sourceRevision === stableRevision;
+  if (areSourcesStable)
+    return hasReason(policy, 'TemplateRefused')
+      ? `revert the refused pod template of ${name}, since Kubernetes can roll it out`
+      : null;
+
+  const hasFailed =
+    phase === 'Degraded' || hasReason(policy, 'HeldByUndo') || hasRefusedEdit(policy);
+  if (hasFailed)
+    return (await hasUnseenWrite(kube, policy))
+      ? `check the sources of ${name}, since new pods start on a change that the operator has not seen. The edit before it failed`
+      : `fix the sources of ${name}, since new pods start on them, and they failed before`;
+  return hasUnfinishedEdit(policy)
+    ? `check the unfinished edit of ${name}, since new pods start on it without a canary`
+    : null;
 }
 
 /**

@@ -12,6 +12,7 @@ import { type ReasonCode, readReason, sayReasons } from '../../lib/model/reasons
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { readAnswer } from '../../lib/policy/request-answer.ts';
 import { type Cluster, isAllowed, MANAGER, poll, readUserField } from '../cluster/cluster.ts';
+import { requireSwitchedOn } from '../cluster/service-state.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
 
 export type ActionFields = { readonly wave?: number; readonly reason?: string };
@@ -66,7 +67,8 @@ async function submitRequest(
   fields: RequestFields,
   timeoutMs: number,
 ) {
-  // The request would stay open, and take effect after `kubectl reload on`.
+  await requireSwitchedOn(cluster, [target]);
+  // The label is gone, but the operator has not resumed yet.
   if (hasReason(target, 'SwitchedOff')) throw new Error(target.status?.message);
   const { metadata: policy } = target;
   const { kube, namespace } = cluster;

@@ -36,6 +36,7 @@ import { kinds, type SourceData, sourcePath } from '../../lib/sources/source-kin
 import { oneLine } from '../../lib/text/one-line.ts';
 import { describeError, suggestName } from '../terminal/outcome.ts';
 import type { Cluster, ContextCluster } from './cluster.ts';
+import { requireNamespace } from './operators.ts';
 import { findWorkload, formatWorkload, parseWorkload, requireAtMostOne } from './workloads.ts';
 
 /**
@@ -88,7 +89,9 @@ export async function getPolicy(cluster: Cluster, name: string): Promise<ReloadP
     return findPolicy(cluster, name);
   });
   if (policy !== null) return policy;
-  const names = (await listPolicies(cluster).catch(() => [])).flatMap(listAcceptedNames);
+  const others = await listPolicies(cluster).catch(() => null);
+  if (others?.length === 0) await requireNamespace(cluster);
+  const names = (others ?? []).flatMap(listAcceptedNames);
   const { namespace } = cluster;
   const suggestion = suggestName(name, names);
   if (!name.includes('/'))

@@ -190,6 +190,14 @@ export function getNamespace({ kube }: Cluster, name: string): Promise<Namespace
   return kube.get<Namespace>(pathOf(NAMESPACES, { name }));
 }
 
+/** A mistyped namespace must not look empty. A user may lack the right to read a Namespace. */
+export async function requireNamespace(cluster: Cluster): Promise<void> {
+  const isMissing = await getNamespace(cluster, cluster.namespace)
+    .then((found) => found === null)
+    .catch(nullIf('Forbidden'));
+  if (isMissing) throw new Error(`there is no namespace ${cluster.namespace}`);
+}
+
 /**
  * Sets the freeze annotation of a Namespace, or removes it if `reason` is null. Returns the
  * previous value. Throws if the Namespace does not exist.

@@ -154,6 +154,23 @@ export async function readSourceVersions(
   return new Map(found.flat());
 }
 
+/**
+ * Whether a source was written after the status, as happens while the operator is down or off. The
+ * write may have changed only an annotation. False if the sources cannot be read.
+ */
+export async function hasUnseenWrite(
+  kube: Cluster['kube'],
+  { metadata, status }: ReloadPolicy,
+): Promise<boolean> {
+  const checks = (status?.observedSources ?? []).map(async ({ kind, name, resourceVersion }) => {
+    const object = await kube
+      .get<KubeObject>(sourcePath(kind, metadata.namespace, name), { metadataOnly: true })
+      .catch(() => null);
+    return object !== null && object.metadata.resourceVersion !== resourceVersion;
+  });
+  return (await Promise.all(checks)).includes(true);
+}
+
 function nullIfApiRefused(error: unknown): null {
   if (error instanceof KubeError && error.kind === 'refusal') return null;
   throw error;

@@ -3,6 +3,8 @@
  * statuses may not show that.
  */
 
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { hasReason } from '../../lib/inject/claim.ts';
 import { NAMESPACES, pathIn } from '../../lib/kube/client.ts';
 import { hasOptInLabel, isSwitchedOff, OFF_LABEL } from '../../lib/kube/pod-marks.ts';
 import { freezeIn } from '../../lib/policy/planned-policy.ts';
@@ -47,6 +49,27 @@ export async function describeServiceState(
     ...(await Promise.all(serving.map((it) => describeOperator(cluster, it)))).flat(),
     ...ofApps.flatMap((it) => describeFreeze(it, it.metadata.name)),
   ].map((text) => `! Fleet Reload ${text}\n`);
+}
+
+/**
+ * Throws if the namespace is off. The operator would act on a write only after `on`, when nobody
+ * expects it. If the Namespace cannot be read, the statuses of `policies` decide. `note` comes
+ * first in the message.
+ */
+export async function requireSwitchedOn(
+  cluster: Cluster,
+  policies: readonly ReloadPolicy[],
+  note = '',
+): Promise<void> {
+  const { namespace } = cluster;
+  const hasOffLabel = await getNamespace(cluster, namespace)
+    .then((found) => found && isSwitchedOff(found.metadata.labels))
+    .catch(() => null);
+  const isOff = hasOffLabel ?? policies.some((it) => hasReason(it, 'SwitchedOff'));
+  if (!isOff) return;
+  throw new Error(
+    `${note}Fleet Reload is off in ${namespace}. To switch it on: kubectl reload on ${namespace}`,
+  );
 }
 
 /** Null stands for all namespaces. */

@@ -17,7 +17,7 @@ import {
   listPolicies,
   listPoliciesIn,
 } from '../cluster/objects.ts';
-import { getNamespace, listExcludedNamespaces } from '../cluster/operators.ts';
+import { listExcludedNamespaces, requireNamespace } from '../cluster/operators.ts';
 import { observePods } from '../cluster/pods.ts';
 import { describeServiceState } from '../cluster/service-state.ts';
 import { formatWorkload, parseWorkload } from '../cluster/workloads.ts';
@@ -170,12 +170,6 @@ async function sayNoRows(cluster: Cluster, everywhere: boolean): Promise<string>
     return `nothing was examined: ${excluded.get(namespace)}`;
   const where = everywhere ? `outside ${[...excluded.keys()].join(', ')}` : `in ${namespace}`;
   return `no Deployment, StatefulSet, DaemonSet, CronJob or running pod ${where} refers to a ConfigMap or Secret`;
-}
-
-/** A mistyped namespace must not look healthy. A user may lack the right to read a Namespace. */
-async function requireNamespace(cluster: Cluster): Promise<void> {
-  const found = await getNamespace(cluster, cluster.namespace).catch(problemIfForbidden);
-  if (found === null) throw new Error(`there is no namespace ${cluster.namespace}`);
 }
 
 function selectRows(

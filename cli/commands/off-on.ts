@@ -13,8 +13,10 @@ import { reattachPods } from '../actions/removal.ts';
 import { type Cluster, MANAGER, waitUntil } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { findOperators, type Namespace } from '../cluster/operators.ts';
+import { hasUnseenWrite } from '../cluster/progress.ts';
 import { describeServiceState, lacksLeader, readNamespaces } from '../cluster/service-state.ts';
 import { describeStaleWorkload, findStaleWorkloads } from '../cluster/stale-workloads.ts';
+import { createWaitLog, type WaitLog } from '../show/wait-progress.ts';
 import { describeError, done, Misuse, type Outcome, refused } from '../terminal/outcome.ts';
 import { type ClusterCall, clusterCommand, timeoutOption } from './command.ts';
 
@@ -54,9 +56,8 @@ export const off = clusterCommand<ScopeOptions & { readonly dryRun?: true }>(
     const stale = await findStaleWorkloads(cluster.kube, scope, { staysConnected: true }).catch(
       warn,
     );
-    print(
-      done([...policies.flatMap(warnOfChanges), ...stale.map(describeStaleWorkload)].join('\n')),
-    );
+    const warnings = await Promise.all(policies.map((it) => warnOfChanges(cluster, it)));
+    print(done([...warnings.flat(), ...stale.map(describeStaleWorkload)].join('\n')));
     if (options.dryRun) return done(`Fleet Reload would be off in ${sayNames(inUse)}`);
 
     // A namespace that is off by name keeps its value, so that `on -A` skips it.
@@ -93,7 +94,7 @@ export const on = clusterCommand<ScopeOptions & { readonly timeout: string }>(
     ],
   },
   async (call) => {
-    const { cluster, options } = call;
+    const { cluster, options, progressScreen } = call;
     const { scope, namespaces } = await readScope(call);
     const chosen = namespaces.filter(({ metadata: { labels } }) =>
       scope === null ? labels?.[OFF_LABEL] === 'cluster' : isSwitchedOff(labels),
@@ -101,7 +102,13 @@ export const on = clusterCommand<ScopeOptions & { readonly timeout: string }>(
     const outcome =
       chosen.length === 0
         ? done('there is nothing to switch on')
-        : await switchOn(cluster, scope, chosen, millis(options.timeout));
+        : await switchOn(
+            cluster,
+            scope,
+            chosen,
+            millis(options.timeout),
+            createWaitLog(progressScreen),
+          );
     const notices = await describeServiceState(
       { ...cluster, namespace: scope ?? cluster.namespace },
       { everywhere: scope === null },
@@ -115,6 +122,7 @@ async function switchOn(
   scope: string | null,
   namespaces: readonly Namespace[],
   timeoutMs: number,
+  log: WaitLog,
 ): Promise<Outcome> {
   const names = new Set(namespaces.map(({ metadata }) => metadata.name));
   const readPolicies = async () =>
@@ -122,6 +130,7 @@ async function switchOn(
   const saysOff = (policy: ReloadPolicy) => hasReason(policy, 'SwitchedOff');
   // Only an operator that has seen the label looks for a fix afterwards.
   const isOperatorReady = async () => {
+    log.sayIfSlow('waiting for the operator to have a leader, and to see that Fleet Reload is off');
     const operators = await findOperators(cluster).catch(() => []);
     const withoutLeader = await Promise.all(operators.map((it) => lacksLeader(cluster, it)));
     return !withoutLeader.includes(true) && (await readPolicies()).every(saysOff);
@@ -135,7 +144,10 @@ async function switchOn(
   const failures = await writeLabels(cluster, namespaces, null);
   if (failures.size > 0) return refused([...failures.values()]);
   const isOn = `Fleet Reload is on in ${sayNames(namespaces)}`;
-  const haveResumed = async () => !(await readPolicies()).some(saysOff);
+  const haveResumed = async () => {
+    log.sayIfSlow('waiting for the policies to resume');
+    return !(await readPolicies()).some(saysOff);
+  };
   if (!(await waitUntil(haveResumed, timeoutMs)))
     return refused(`${isOn}, but some policies have not resumed. See: kubectl reload doctor`);
   return done(
@@ -160,12 +172,16 @@ function listPoliciesInScope({ kube }: Cluster, scope: string | null) {
   return listPolicies({ kube, namespace: scope ?? '' }, { everywhere: scope === null });
 }
 
-function warnOfChanges(policy: ReloadPolicy): readonly string[] {
+async function warnOfChanges({ kube }: Cluster, policy: ReloadPolicy): Promise<readonly string[]> {
   const { namespace, name } = policy.metadata;
   const see = `See: kubectl reload get ${name} -n ${namespace}`;
   const unless = 'unless you fix or revert it';
+  const isRefused = hasRefusedEdit(policy);
+  const mayBeFixed = isRefused && (await hasUnseenWrite(kube, policy));
   return [
-    hasRefusedEdit(policy) && `a refused edit. New pods will read it, ${unless}`,
+    isRefused && !mayBeFixed && `a refused edit. New pods will read it, ${unless}`,
+    mayBeFixed &&
+      'a change that the operator has not seen. New pods will read it without a canary. Check that it fixes the edit that was refused before',
     // An unfinished edit may replace a revoked Secret, so a revert is no safe advice.
     hasUnfinishedEdit(policy) &&
       'an unfinished edit. New pods will read it without a canary. Check it before you restart pods',

@@ -8,7 +8,7 @@ import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { hasLeft, isGenerated, readsLive } from '../../lib/inject/claim.ts';
+import { hasLeft, hasReason, isGenerated, readsLive } from '../../lib/inject/claim.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { isOtherOwner } from '../../lib/kube/pod-owner.ts';
 import { selects } from '../../lib/kube/selector.ts';
@@ -21,14 +21,20 @@ import { Problem } from '../../lib/text/problem.ts';
 import { warnOfRefusedTemplates } from '../actions/removal.ts';
 import { type Cluster, poll, waitUntil } from '../cluster/cluster.ts';
 import { findPolicy, getPolicy, listPolicies, readClasses } from '../cluster/objects.ts';
+import { requireNamespace } from '../cluster/operators.ts';
 import { judgeProgress, readSourceVersions } from '../cluster/progress.ts';
+import { requireSwitchedOn } from '../cluster/service-state.ts';
 import { readProtection } from '../doctor/protection.ts';
+import { createWaitLog, type WaitLog } from '../show/wait-progress.ts';
 import { done, Misuse, refused } from '../terminal/outcome.ts';
 import { clusterCommand, timeoutOption } from './command.ts';
 
 type Options = { readonly all?: boolean; readonly timeout: string };
 
 type Mode = ReloadPolicy['spec']['mode'];
+
+/** How long to wait for the operator, and where to say so. */
+type Wait = { readonly timeout: string; readonly log: WaitLog };
 
 const TIMEOUT_ADVICE = 'The operator is still working. Run the command again to keep waiting';
 
@@ -47,14 +53,16 @@ export const pin = clusterCommand<Options>(
       timeoutOption('how long to wait for each policy; a timeout does not stop the operator', '1h'),
     ],
     exitCodes:
-      '0 all pods are protected, except those of generated policies that --all has skipped and named; 1 --timeout has passed (run the command again), or other pods stay unprotected; 2 the command line is wrong.',
+      '0 all pods are protected, except those of generated policies that --all has skipped and named; 1 --timeout has passed (run the command again), the rollout needs your decision, the namespace is off, or other pods stay unprotected; 2 the command line is wrong.',
   },
-  async ({ cluster, args: [name], options: { all = false, timeout } }) => {
+  async ({ cluster, args: [name], options: { all = false, timeout }, progressScreen }) => {
     // Exactly one of the name and --all is needed.
     if (all === (name !== undefined))
       throw new Misuse('specify a policy to pin, or --all for every policy in the namespace');
+    const wait = { timeout, log: createWaitLog(progressScreen) };
     const policies =
-      name === undefined ? await listEnforcing(cluster, timeout) : [await getPolicy(cluster, name)];
+      name === undefined ? await listEnforcing(cluster, wait) : [await getPolicy(cluster, name)];
+    await requireSwitchedOn(cluster, policies);
     if (policies.length === 0)
       return refused(
         `no policy in the namespace ${cluster.namespace} protects pods: see kubectl reload status -n ${cluster.namespace}`,
@@ -66,7 +74,8 @@ export const pin = clusterCommand<Options>(
     let stdout = '';
     const problems: string[] = [];
     for (const { metadata } of policies) {
-      const { kind, message } = await protectPods(cluster, metadata.name, timeout);
+      const { kind, message } = await protectPods(cluster, metadata.name, wait);
+      if (kind === 'undecided') return { exitCode: 1, stdout, stderr: [...problems, message] };
       if (kind === 'unfinished') {
         const advice = `${TIMEOUT_ADVICE}, or remove the policy's spec.mode to stop it`;
         return { exitCode: 1, stdout, stderr: [...problems, message, advice] };
@@ -79,9 +88,16 @@ export const pin = clusterCommand<Options>(
 );
 
 /** People run `pin --all` right after they label a namespace, so this waits for its policies. */
-async function listEnforcing(cluster: Cluster, timeout: string): Promise<readonly ReloadPolicy[]> {
-  const hasAllPolicies = async () =>
-    (await readProtection(cluster)).every(({ gap }) => !gap?.awaitsPolicy);
+async function listEnforcing(
+  cluster: Cluster,
+  { timeout, log }: Wait,
+): Promise<readonly ReloadPolicy[]> {
+  await requireNamespace(cluster);
+  await requireSwitchedOn(cluster, []);
+  const hasAllPolicies = async () => {
+    log.sayIfSlow('waiting for the operator to generate the policies');
+    return (await readProtection(cluster)).every(({ gap }) => !gap?.awaitsPolicy);
+  };
   await waitUntil(hasAllPolicies, Math.min(GENERATION_MS, millis(timeout)));
   return (await listPolicies(cluster)).filter(isEnforcing);
 }
@@ -92,19 +108,19 @@ function isEnforcing({ spec: { mode } }: ReloadPolicy): boolean {
 
 /**
  * `skipped`: a restart would do harm, or would change nothing. `leftOut`: some pods cannot be
- * protected.
+ * protected. `undecided`: the rollout is waiting for a person.
  */
 type PinResult = {
-  readonly kind: 'protected' | 'skipped' | 'leftOut' | 'unfinished';
+  readonly kind: 'protected' | 'skipped' | 'leftOut' | 'undecided' | 'unfinished';
   readonly message: string;
 };
 
-async function protectPods(cluster: Cluster, name: string, timeout: string): Promise<PinResult> {
+async function protectPods(cluster: Cluster, name: string, wait: Wait): Promise<PinResult> {
   // Only a policy that has read its sources knows whether a restart is safe.
   const before = await waitForPolicy(
     cluster,
     name,
-    timeout,
+    wait,
     (it) => it.stableRevision !== undefined || it.phase !== 'Progressing',
   );
   if (before instanceof Problem) return { kind: 'unfinished', message: before.message };
@@ -118,8 +134,16 @@ async function protectPods(cluster: Cluster, name: string, timeout: string): Pro
   // `before` has the mode that the policy inherits, and not its own.
   const stored = await cluster.kube.get<ReloadPolicy>(policiesAt(cluster.namespace, name));
   await setMode(cluster, name, 'Pin');
-  const after = await waitForPolicy(cluster, name, timeout, hasFinishedPinning);
+  const after = await waitForPolicy(
+    cluster,
+    name,
+    wait,
+    (it) => hasFinishedPinning(it) || needsDecision(it),
+    'Pin',
+  );
   if (after instanceof Problem) return { kind: 'unfinished', message: after.message };
+  if (!hasFinishedPinning(after.status ?? {}))
+    return { kind: 'undecided', message: describeDecision(after) };
   // Another run of this command, or a person, may have set the mode meanwhile.
   if (after.spec.mode === 'Pin') await resetMode(cluster, after, stored?.spec.mode);
 
@@ -157,24 +181,47 @@ function hasFinishedPinning(status: ReloadPolicyStatus): boolean {
   return pods !== undefined && pods.protected === pods.managed && candidateRevision === undefined;
 }
 
+/** An approval is a planned step of a rollout, so `pin` waits for it, as `wait` does. */
+function needsDecision(status: ReloadPolicyStatus): boolean {
+  const failsOnStable = status.conditions?.some(({ reason }) => reason === 'Outage') ?? false;
+  return failsOnStable || hasReason({ status }, 'AwaitingGateFix', 'AwaitingDecision');
+}
+
+function describeDecision(policy: ReloadPolicy): string {
+  const { metadata, spec, status } = policy;
+  const mayBeHttpGate = hasReason(policy, 'GateUnknown') && (spec.gates.http ?? []).length > 0;
+  const hint = mayBeHttpGate ? "If the app is healthy, the gate's port or path may be wrong. " : '';
+  const next = `Pinning continues after your fix or decision: run the command again to wait for it, or remove the policy's spec.mode to stop it`;
+  return `${metadata.name} needs your decision: ${status?.message}. ${hint}${next}`;
+}
+
+/** Throws if somebody has run `off` after this command set `mode`. */
+async function requireStillOn(cluster: Cluster, policy: ReloadPolicy, mode: Mode): Promise<void> {
+  if (!hasReason(policy, 'SwitchedOff')) return;
+  const note = `${policy.metadata.name} keeps spec.mode: ${mode}, so more pods may be replaced later. `;
+  await requireSwitchedOn(cluster, [policy], mode === undefined ? '' : note);
+}
+
 /**
  * Waits until the status describes the present spec, and `holds`. Prints what it is waiting for.
  */
 async function waitForPolicy(
   cluster: Cluster,
   name: string,
-  timeout: string,
+  { timeout, log }: Wait,
   holds: (status: ReloadPolicyStatus) => boolean,
+  writtenMode?: Mode,
 ): Promise<ReloadPolicy | Problem> {
   let message = '';
   const found = await poll(async () => {
     const policy = await getPolicy(cluster, name);
+    await requireStillOn(cluster, policy, writtenMode);
     const { metadata, status } = policy;
     const current = status?.observedGeneration === metadata.generation ? status : undefined;
     if (current !== undefined && holds(current)) return policy;
-    if (current?.message !== undefined && current.message !== message)
-      console.error(`${name}: ${escaped(current.message)}`);
     message = current?.message ?? 'the operator has not seen the policy yet';
+    const say = current === undefined ? log.sayIfSlow : log.say;
+    say(`${name}: ${escaped(message)}`);
     return null;
   }, millis(timeout));
   return found ?? new Problem(`${name} has unprotected pods after ${timeout}: ${message}`);
@@ -205,15 +252,18 @@ export const leave = clusterCommand<Options>(
       timeoutOption('how long to wait; a timeout does not stop the operator', '1h'),
     ],
     exitCodes:
-      '0 done; 1 --timeout has passed, or the sources contain an edit that failed; 2 the command line is wrong. After a timeout, run the command again. After a failed edit, the command changes nothing, because new pods would start with that edit: fix the sources first.',
+      '0 done; 1 --timeout has passed, the namespace is off, or the sources contain an edit that failed; 2 the command line is wrong. After a timeout, run the command again. After a failed edit, the command changes nothing, because new pods would start with that edit: fix the sources first.',
   },
-  async ({ cluster, args: [name], options: { all = false, timeout } }) => {
+  async ({ cluster, args: [name], options: { all = false, timeout }, progressScreen }) => {
     if (all === (name !== undefined))
       throw new Misuse('specify a policy to remove, or --all for every policy in the namespace');
     const policies =
       name === undefined ? await listPolicies(cluster) : [await getPolicy(cluster, name)];
-    if (policies.length === 0)
+    if (policies.length === 0) {
+      await requireNamespace(cluster);
       return refused(`there is no ReloadPolicy in the namespace ${cluster.namespace}`);
+    }
+    await requireSwitchedOn(cluster, policies);
     const generated = policies.find(isGenerated)?.spec.targets.workload;
     if (generated !== undefined) {
       const advice = adviseOptOut(generated, cluster.namespace, all);
@@ -227,7 +277,8 @@ export const leave = clusterCommand<Options>(
     if (warnings.length > 0) return refused(warnings);
 
     for (const { metadata } of policies) await setMode(cluster, metadata.name, 'Leave');
-    const staying = await deleteAfterLeaving(cluster, policies, timeout);
+    const log = createWaitLog(progressScreen);
+    const staying = await deleteAfterLeaving(cluster, policies, { timeout, log });
     if (staying.length === 0)
       return done(
         policies
@@ -255,7 +306,7 @@ function adviseOptOut(workload: { kind: string; name: string }, namespace: strin
 async function deleteAfterLeaving(
   cluster: Cluster,
   policies: readonly ReloadPolicy[],
-  timeout: string,
+  { timeout, log }: Wait,
 ) {
   let staying = policies;
   await waitUntil(async () => {
@@ -264,7 +315,11 @@ async function deleteAfterLeaving(
     for (const { metadata } of existing.filter(hasLeft))
       await cluster.kube.remove(policiesAt(cluster.namespace, metadata.name));
     staying = existing.filter((policy) => !hasLeft(policy));
-    return staying.length === 0;
+    const [next] = staying;
+    if (next === undefined) return true;
+    await requireStillOn(cluster, next, 'Leave');
+    log.sayIfSlow(`waiting for ${staying.map((it) => it.metadata.name).join(', ')} to leave`);
+    return false;
   }, millis(timeout));
   return staying;
 }

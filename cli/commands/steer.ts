@@ -32,7 +32,7 @@ import {
   resolvePolicy,
   rolloutsOf,
 } from '../cluster/objects.ts';
-import { annotateFreeze } from '../cluster/operators.ts';
+import { annotateFreeze, requireNamespace } from '../cluster/operators.ts';
 import { estimateRollout } from '../show/estimate.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
 import { clusterCommand, multiClusterCommand } from './command.ts';
@@ -359,8 +359,10 @@ export const retry = clusterCommand<RetryOptions>(
       .flatMap((policy) => findFailure(policy, revision) ?? []);
     const reloadNames = failures.map(({ owner, rollout }) => `${owner.metadata.name}-${rollout}`);
     const [failure, another] = failures;
-    if (failure === undefined)
+    if (failure === undefined) {
+      await requireNamespace(cluster);
       return refused(`no policy of ${cluster.namespace} has refused ${revision}`);
+    }
     if (another !== undefined)
       return refused(
         `${reloadNames.join(' and ')} both failed with ${revision}: choose one with --policy`,

@@ -23,7 +23,7 @@ export const uninstall = clusterCommand<{ readonly yes?: boolean }>(
     // A failed phase or step does not stop the others.
     const recordError = (error: unknown) => void errors.push(describeError(error));
     for (const phase of phases) {
-      const steps = (await phase(cluster.kube).catch(recordError)) ?? [];
+      const steps = (await phase(cluster.kube, { isDryRun: !yes }).catch(recordError)) ?? [];
       for (const { description, run, isWait } of steps) {
         if (run === undefined) {
           todo.push(`To do: ${description}`);

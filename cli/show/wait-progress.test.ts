@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy, CANDIDATE, rolling } from '../testing/objects.ts';
-import { plain } from './screen.ts';
-import { createProgressView } from './wait-progress.ts';
+import { createScreen, plain } from './screen.ts';
+import { createProgressView, createWaitLog } from './wait-progress.ts';
 
 /** Shows one message a second, and returns each write. */
 function showAll(rows: number | null, ...messages: readonly string[]): readonly string[] {
@@ -34,4 +34,13 @@ test('a terminal is redrawn, and cleared for the result', () => {
     `${erase}[1s] web  [█████░░░░░░░░░░░░░░░] 1 of 4 pods have the edit\n   wave 2\n`,
   );
   assert.equal(last, erase);
+});
+
+test('a long wait repeats its line, and a short one prints nothing', () => {
+  const lines: string[] = [];
+  let time = 0;
+  const log = createWaitLog({ ...createScreen(), write: (it) => void lines.push(it) }, () => time);
+  for (; time < 2000; time += 500) log.sayIfSlow('not seen');
+  for (; time < 20_000; time += 500) log.say('baking');
+  assert.deepEqual(lines, ['baking\n', 'baking (for 15s)\n']);
 });

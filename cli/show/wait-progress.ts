@@ -1,4 +1,4 @@
-/** Shows what `kubectl reload wait` is waiting for. */
+/** Shows what a command is waiting for. */
 
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { WorkloadProgress } from '../cluster/release.ts';
@@ -46,4 +46,28 @@ function renderPods({ policy, progress }: WorkloadProgress): readonly Piece[] {
   const isRollingOut = candidateRevision !== undefined && candidateRevision === sourceRevision;
   if (pods === undefined || progress.kind === 'unseen' || !isRollingOut) return [];
   return ['  ', ...progressBar(pods.applied, pods.managed), ' pods have the edit'];
+}
+
+/** A shorter wait is not worth a line. */
+const SLOW_MS = 3000;
+const REPEAT_MS = 15_000;
+
+/** Call a method at each poll. An unchanged line is repeated, so a long bake is not silent. */
+export type WaitLog = {
+  readonly say: (line: string) => void;
+  /** For a wait that usually ends at once. */
+  readonly sayIfSlow: (line: string) => void;
+};
+
+export function createWaitLog(screen: Screen | undefined, now = () => performance.now()): WaitLog {
+  let current = { line: '', since: 0, dueAt: 0 };
+  const sayAfter = (delayMs: number) => (line: string) => {
+    const time = now();
+    if (line !== current.line) current = { line, since: time, dueAt: time + delayMs };
+    if (time < current.dueAt) return;
+    const seconds = Math.floor((time - current.since) / 1000);
+    screen?.write(seconds === 0 ? `${line}\n` : `${line} (for ${seconds}s)\n`);
+    current.dueAt = time + REPEAT_MS;
+  };
+  return { say: sayAfter(0), sayIfSlow: sayAfter(SLOW_MS) };
 }

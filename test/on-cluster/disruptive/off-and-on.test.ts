@@ -138,7 +138,7 @@ story('off during a release: Kubernetes finishes it, and a fix stays after on', 
   await app.answers('green 2', 'green 2');
   await assertFirstLine(namespace, /is off in/);
   assert.equal((await plugin(['wait', 'web', '-n', namespace])).status, 5);
-  assert.match((await plugin(['undo', 'web', '-n', namespace])).stderr, /switched off/);
+  assert.match((await plugin(['undo', 'web', '-n', namespace])).stderr, /Fleet Reload is off in/);
   const keepsFix = await app.fixAndRestart('green');
   await reload('freeze', namespace);
   await reload('on', namespace);

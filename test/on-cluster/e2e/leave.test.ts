@@ -39,11 +39,12 @@ story(
     const ended = await plugin(['leave', 'web', '-n', fleet.namespace, '--timeout=3m'], {
       maxMs: 200_000,
     });
-    assert.deepEqual(ended, {
-      status: 0,
-      stdout: 'web has left: its pods read the live objects\n',
-      stderr: '',
-    });
+    assert.deepEqual(
+      [ended.status, ended.stdout],
+      [0, 'web has left: its pods read the live objects\n'],
+      ended.stderr,
+    );
+    assert.match(ended.stderr, /^(waiting for web to leave \(for \d+s\)\n?)*$/);
     const [first = 0, second = 0] = fleet
       .pods()
       .map(bornAt)

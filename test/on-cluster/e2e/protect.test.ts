@@ -261,7 +261,7 @@ story(
     await asksForLabel();
     await shop.apply(configOf('web', '2'));
     const left = await plugin(['leave', 'mine', '-n', stage.namespace], { maxMs: 180_000 });
-    assert.equal(left.stderr, '');
+    assert.match(left.stderr, /^(waiting for mine to leave \(for \d+s\)\n?)*$/);
     await shop.isWhole(2);
     assert.equal(await shop.versions(), '2,2');
   },
