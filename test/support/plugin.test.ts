@@ -13,7 +13,7 @@ const kubeconfig = join(folder, 'kubeconfig');
 writeFileSync(
   kubeconfig,
   `
-clusters: [{ name: nobody, cluster: { server: "http://127.0.0.1:1" } }]
+clusters: [{ name: nobody, cluster: { server: "https://127.0.0.1:2" } }]
 users: [{ name: nobody, user: {} }]
 contexts: [{ name: nobody, context: { cluster: nobody, user: nobody } }]
 current-context: nobody
