@@ -79,7 +79,11 @@ async function openShop(
       shop.wait(`the pods run ${expected}`, async () => (await shop.versions()) === expected),
     says: (words: RegExp, policy?: string) =>
       shop.wait(`the status says ${words}`, () => words.test(shop.status(policy).message ?? '')),
-    firstLog: () => shop.run('logs', names()[0] ?? '', '-c', 'app'),
+    /** The kubelet allows `exec` before it reports the container as running, but not `logs`. */
+    logOf: async (pod = names()[0] ?? '') => {
+      await shop.isWhole(names().length);
+      return await shop.run('logs', pod, '-c', 'app');
+    },
     deleteFirst: () => shop.run('delete', 'pod', names()[0] ?? ''),
     annotate: (value: string) =>
       shop.run('annotate', '--overwrite', 'deployment/web', `${DELIVERY}=${value}`),
@@ -214,7 +218,7 @@ suite('deliveries', { concurrency: 4 }, () => {
       await shop.haveFiles('1,2');
       await shop.run('delete', 'pod', 'web-0');
       await shop.haveFiles('2,2');
-      assert.match(await shop.run('logs', 'web-0', '-c', 'app'), /started on 2/);
+      assert.match(await shop.logOf('web-0'), /started on 2/);
     },
   );
 
@@ -234,7 +238,7 @@ suite('deliveries', { concurrency: 4 }, () => {
 
       await shop.deleteFirst();
       await shop.haveFiles('2');
-      assert.match(await shop.firstLog(), /started on 2/);
+      assert.match(await shop.logOf(), /started on 2/);
       await shop.wait('the protection', () => protectionOf(shop.status()) === 'Protected');
     },
   );
@@ -276,8 +280,7 @@ suite('deliveries', { concurrency: 4 }, () => {
 
       await shop.deleteFirst();
       await shop.haveFiles('1');
-      await shop.isWhole(1);
-      assert.match(await shop.firstLog(), /started on 1/);
+      assert.match(await shop.logOf(), /started on 1/);
 
       await shop.apply(configOf('files', '2'));
       await ends(3, 'Succeeded');
