@@ -50,6 +50,8 @@ type Pipeline = {
   readonly isNamed: boolean;
 };
 
+type Arrival = { readonly at: number; readonly tenant: Tenant; readonly text: string };
+
 test('a fleet keeps its stop (I27) and its limit, and every wait ends or names a command', (t) =>
   playSeeds(t, { simulation: 'fleets', variant: 'of namespaces', seeds }, playStory));
 testFloors(armed, seeds);
@@ -63,7 +65,15 @@ async function playStory(seed: number): Promise<void> {
     hasOwnValues: random.chance(0.4),
     isNamed: random.chance(0.5),
   };
-  let arrivals: { at: number; tenant: Tenant; text: string }[] = [];
+  /** When each tenant gets the newest commit. Until then, it may roll out an older one. */
+  let arrivals: Arrival[] = [];
+  /** The arrivals that have changed a source, oldest first. */
+  const edits: Arrival[] = [];
+  const receive = (tenant: Tenant, text: string) => {
+    const before = tenant.text;
+    deliver(tenant, text, pipeline);
+    if (tenant.text !== before) edits.push({ at: shops.now, tenant, text });
+  };
   const seen = { hasStopped: false, wasFull: false };
   for (let left = 4 + random.below(8); left > 0; left--) {
     const tenant = addTenant(shops, random, pipeline);
@@ -92,8 +102,11 @@ async function playStory(seed: number): Promise<void> {
       promise(!(isStopped && opensWave && hasOtherPods), 'a stopped change opens no wave (I27)');
       const begins = before?.rollout !== progress.rollout && hasOtherPods;
       // Own values without a name are one change only if they arrive within maxWait.
+      const commit = commitOf(tenant, progress.candidate);
+      const gotCommitAt = (it: Tenant) =>
+        edits.findLast((edit) => edit.tenant === it && edit.text === commit)?.at ?? 0;
       const inTime = shops.tenants.filter(
-        (other) => isKnown || arrivedAt(other) < arrivedAt(tenant) + MAX_WAIT_MS,
+        (other) => isKnown || gotCommitAt(other) < gotCommitAt(tenant) + MAX_WAIT_MS,
       );
       promise(
         !begins || !isTriedEarlier(inTime, tenant, progress.candidate),
@@ -115,8 +128,7 @@ async function playStory(seed: number): Promise<void> {
     };
   }
   shops.check = () => {
-    for (const { at, tenant, text } of arrivals)
-      if (at === shops.now) deliver(tenant, text, pipeline);
+    for (const { at, tenant, text } of arrivals) if (at === shops.now) receive(tenant, text);
     for (const tenant of shops.tenants) tenant.check();
   };
   await shops.runs(50);
