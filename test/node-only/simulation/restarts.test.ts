@@ -159,9 +159,9 @@ async function playStory(
   playLag(fleet, script);
   const assertPromise = promisesOf(fleet);
 
-  const faults: Faults = { isDisturbed: false };
+  const faults: Faults = { isDisturbed: false, wasDependencyAway: false };
   installPodChecks(fleet, faults, assertPromise);
-  installPlanChecks(fleet, assertPromise);
+  installPlanChecks(fleet, faults, assertPromise);
 
   fleet.reconcile();
   await fleet.runs(5 + (fleet.app.probe?.periodSeconds ?? 0));
@@ -323,6 +323,8 @@ function createFleet(
 type Faults = {
   /** Something other than the operator has taken pods away, and the workload has not recovered. */
   isDisturbed: boolean;
+  /** The dependency was away when the kubelet last ran, and so when it updated `fleet.down`. */
+  wasDependencyAway: boolean;
 };
 
 /** After each second, checks how far a revision has spread and how many pods are serving (I1). */
@@ -336,6 +338,7 @@ function installPodChecks(fleet: Fleet, faults: Faults, assertPromise: AssertPro
   ];
   const isEditAtZero = trackEditAtZero(fleet);
   fleet.check = () => {
+    faults.wasDependencyAway = !fleet.app.dependency;
     for (const check of checks) check();
     const { progress, pods, workload } = fleet;
     if (progress === null) return;
@@ -429,10 +432,10 @@ function checkEnoughServe(fleet: Fleet, faults: Faults, assertPromise: AssertPro
 }
 
 /** After each reconcile, checks the status (I13) and how many Ready pods were removed (I15). */
-function installPlanChecks(fleet: Fleet, assertPromise: AssertPromise): void {
+function installPlanChecks(fleet: Fleet, faults: Faults, assertPromise: AssertPromise): void {
   /** When the operator took a Ready pod away, each time. A detached pod still serves. */
   const taken: number[] = [];
-  const countRelieved = trackDetached(fleet);
+  const countRelieved = trackDetached(fleet, faults);
   fleet.checkPlan = (situation, { progress }, podsBefore) => {
     const falseStatus = findFalseStatus(fleet, situation, progress, podsBefore);
     assertPromise(falseStatus === null, 'the status is true (I13)', falseStatus ?? '');
@@ -449,7 +452,7 @@ function installPlanChecks(fleet: Fleet, assertPromise: AssertPromise): void {
     );
     // A rollback ends a detached pod when its successor serves, even beside broken pods.
     if (!armed.count(FEW_TAKEN, progress.candidate !== null || lost !== relieved)) return;
-    const serving = listSeemingToServe(fleet);
+    const serving = listSeemingToServe(fleet, faults);
     const away = countWithoutSuccessor(taken, serving);
     const { wanted, owner } = fleet.workload;
     const max =
@@ -656,8 +659,8 @@ function findFalseStatus(
  * While a dependency is away, no pod serves, and no operator can know that before a probe fails. So
  * the Ready pods count then. At any other time, a Ready pod that is down does not count.
  */
-function listSeemingToServe({ app, serving, ready }: Fleet): readonly Pod[] {
-  return app.dependency ? serving : ready;
+function listSeemingToServe({ app, serving, ready }: Fleet, faults: Faults): readonly Pod[] {
+  return app.dependency && !faults.wasDependencyAway ? serving : ready;
 }
 
 /** How many of the pods that were taken away at these times have no Ready successor yet. */
@@ -674,7 +677,7 @@ function countWithoutSuccessor(taken: readonly number[], serving: readonly Pod[]
  * Returns a function for after each reconcile. It counts the detached pods that have just ended,
  * each with a Ready successor of its own.
  */
-function trackDetached(fleet: Fleet): () => number {
+function trackDetached(fleet: Fleet, faults: Faults): () => number {
   /** By detached pod: the pods that cannot be its successor. */
   const excluded = new Map<string, Set<string>>();
   return () => {
@@ -684,7 +687,7 @@ function trackDetached(fleet: Fleet): () => number {
       if (!terminating && !others) excluded.set(uid, new Set(fleet.pods.map((pod) => pod.uid)));
       if (!terminating || !others) continue;
       excluded.delete(uid);
-      const successor = listSeemingToServe(fleet).find((pod) => !others.has(pod.uid));
+      const successor = listSeemingToServe(fleet, faults).find((pod) => !others.has(pod.uid));
       if (successor === undefined) continue;
       for (const uids of excluded.values()) uids.add(successor.uid);
       relieved++;
