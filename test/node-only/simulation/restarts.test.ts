@@ -657,10 +657,12 @@ function findFalseStatus(
 
 /**
  * While a dependency is away, no pod serves, and no operator can know that before a probe fails. So
- * the Ready pods count then. At any other time, a Ready pod that is down does not count.
+ * the Ready pods count then. The same holds for a pod without a pin, which reads a bad edit by
+ * itself. Any other Ready pod that is down does not count.
  */
-function listSeemingToServe({ app, serving, ready }: Fleet, faults: Faults): readonly Pod[] {
-  return app.dependency && !faults.wasDependencyAway ? serving : ready;
+function listSeemingToServe({ app, down, ready }: Fleet, faults: Faults): readonly Pod[] {
+  if (!app.dependency || faults.wasDependencyAway) return ready;
+  return ready.filter(({ uid, slot }) => !down.has(uid) || slot === undefined);
 }
 
 /** How many of the pods that were taken away at these times have no Ready successor yet. */
