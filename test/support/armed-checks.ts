@@ -6,6 +6,8 @@
 export type ArmedChecks<Check extends string> = {
   /** Counts one occasion for the check. Returns `isArmed`, so that the call can guard the check. */
   readonly count: (check: Check, isArmed: boolean) => boolean;
+  /** Runs `replay`, whose occasions are not counted. No other story may run meanwhile. */
+  readonly withoutCounting: <T>(replay: () => Promise<T>) => Promise<T>;
   /** A line for each check, such as `one pod: armed 45 of 50 times (90%, floor 80%)`. */
   readonly report: () => string[];
   /** The lines of the checks that are below their floor, or that were never armed. */
@@ -22,13 +24,23 @@ export function createArmedChecks<Check extends string>(
       { check, floor, armed: 0, occasions: 0 },
     ]),
   );
+  let isCounting = true;
   return {
     count: (check, isArmed) => {
       const tally = tallies.get(check);
       if (tally === undefined) throw new Error(`the check "${check}" has no floor`);
+      if (!isCounting) return isArmed;
       tally.occasions++;
       if (isArmed) tally.armed++;
       return isArmed;
+    },
+    withoutCounting: async (replay) => {
+      isCounting = false;
+      try {
+        return await replay();
+      } finally {
+        isCounting = true;
+      }
     },
     report: () => [...tallies.values()].map(sayTally),
     belowFloor: () => [...tallies.values()].filter(isBelowFloor).map(sayTally),

@@ -1,3 +1,4 @@
+import { armed } from './promises/floors.ts';
 import { Broken } from './promises/judge.ts';
 import { retell, type Story } from './story.ts';
 
@@ -39,7 +40,8 @@ export async function shrink(story: Story, limitMs: number): Promise<Story> {
 
 /** Replays `lines`. Returns null unless they break the same promise as `story`. */
 async function reproduce(story: Story, lines: readonly string[]): Promise<Story | null> {
-  const replayed = await retell(lines, !story.isEpilogueSkipped);
+  // Hundreds of replays of one story would outweigh all other seeds in the floors.
+  const replayed = await armed.withoutCounting(() => retell(lines, !story.isEpilogueSkipped));
   return brokenPromise(replayed) === brokenPromise(story) ? replayed : null;
 }
 
