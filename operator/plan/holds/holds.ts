@@ -43,7 +43,7 @@ import {
   holdStartByUnpinnedPods,
 } from './fault-holds.ts';
 import { holdByFleet, holdStartByFleet, withFleetStop } from './fleet-holds.ts';
-import { finishesFirst, hasWorkloadMovedOn, newerRevision } from './next-revision.ts';
+import { awaitsFinish, finishesFirst, hasWorkloadMovedOn, newerRevision } from './next-revision.ts';
 import {
   hasPodToProtect,
   holdByEditRate,
@@ -171,7 +171,8 @@ function holdByFailure(snapshot: Snapshot): Hold | null {
 export function queuedRevision(snapshot: ActiveSnapshot, hold: Hold | null): Hold | null {
   const revision = newerRevision(snapshot);
   if (revision === null) return null;
-  if (finishesFirst(snapshot)) return holdIndefinitely({ reason: 'RevisionComesAfter', revision });
+  if (awaitsFinish(snapshot, revision))
+    return holdIndefinitely({ reason: 'RevisionComesAfter', revision });
   const startHold = holdBeforeStart(snapshot);
   if (startHold === null) return null;
   const newReasons = isDeepStrictEqual(startHold.reasons, hold?.reasons) ? [] : startHold.reasons;

@@ -10,7 +10,7 @@ export { createFleetJudge, isCounted } from './fleet-limit.ts';
 export { currentHold, currentStop, holdBeforeStart, holdOfRetries } from './holds.ts';
 export { keepWaiting, stopsDeadline } from './keep-waiting.ts';
 export { mayLeaveNow } from './leaving.ts';
-export { finishesFirst } from './next-revision.ts';
+export { awaitsFinish } from './next-revision.ts';
 export { currentNoRoom, keepsOnlyPod, noRoomTimes, recordNoRoom } from './no-room.ts';
 export { holdForPair } from './pacing.ts';
 export { sayPaused } from './paused-workloads.ts';

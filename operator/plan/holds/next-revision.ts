@@ -6,8 +6,8 @@
 import { isQuarantined, openedWaves } from '../../../lib/model/progress.ts';
 import { findFleetRule } from '../../../lib/model/reasons.ts';
 import type { Revision } from '../../../lib/model/situation.ts';
-import { awaitsScaleUp, recordsOfRollout, waitingReleases } from '../releases/index.ts';
-import { type ActiveSnapshot, causeOf, liveRevision } from '../state/index.ts';
+import { awaitsScaleUp, isRenewal, recordsOfRollout, waitingReleases } from '../releases/index.ts';
+import { type ActiveSnapshot, causeOf, isRevert, liveRevision } from '../state/index.ts';
 import { mustCatchUp } from './backlog.ts';
 import { holdByFleet } from './fleet-holds.ts';
 
@@ -19,6 +19,12 @@ export function newerRevision(snapshot: ActiveSnapshot): Revision | null {
   const live = liveRevision(snapshot.source);
   if (live === null || isQuarantined(snapshot, live)) return null;
   return live === snapshot.candidate || live === snapshot.rollout.undone ? null : live;
+}
+
+/** Whether `revision` waits for the rollout's end. A fix, a renewal and a revert never do. */
+export function awaitsFinish(snapshot: ActiveSnapshot, revision: Revision): boolean {
+  const isNewChange = !isRenewal(snapshot) && !isRevert(snapshot, revision);
+  return isNewChange && snapshot.rollout.failed === null && finishesFirst(snapshot);
 }
 
 /**

@@ -10,8 +10,8 @@ import { type ActiveSnapshot, areAllUnmanaged, hasCandidate, type Snapshot } fro
 
 export type Cause = {
   /**
-   * A person's change gets its first try. It waits for a window, for `onNewRevision: Finish`, and
-   * for other policies that have refused it. Its canary may be refused early.
+   * A person's change gets its first try. It waits for a window, and for other policies that have
+   * refused it. Its canary may be refused early.
    */
   readonly isNewChange: boolean;
   /**

@@ -265,3 +265,19 @@ test('a new pod that was Ready is not starting any more when a reload makes it u
   assert.equal(failure, null);
   assert.match(log.join('\n'), /pod-1 <- deaf-2.*pod-1 <- good-0/s);
 });
+
+const FIX_WITHIN_MIN_INTERVAL = `create
+policy onFailure=Pause minInterval=60s onNewRevision=Finish
+join pod-1
+edit good-0
+rest
+edit deaf-1
+rest
+edit good-2
+rest`;
+
+test('the fix for a failed rollout begins when minInterval ends, also with onNewRevision: Finish', async () => {
+  const { failure, log } = await retell(FIX_WITHIN_MIN_INTERVAL.split('\n'), false);
+  assert.equal(failure, null);
+  assert.match(log.join('\n'), /pod-1 <- good-2/);
+});
