@@ -23,6 +23,7 @@ import {
   readyDeadline,
   reloadingUntil,
   reloadsInPlace,
+  restartsSince,
   runsOrIsAskedFor,
   startedPods,
   timeoutMs,
@@ -176,11 +177,11 @@ export function chooseReturning(
 
 /** The pod is unready, has crashed or refused, or is in the middle of another reload. */
 export function returnsAtOnce({ stable }: Snapshot, pod: TargetPod): boolean {
-  const { ready, running, asked, refused, startedAt } = pod;
+  const { ready, running, asked, refused } = pod;
   // limits.ts has the budget of pods that are replaced.
   if (!reloadsInPlace(pod)) return true;
   if (!ready || asked !== null || !running?.revision) return true;
-  const hasCrashed = hasReloaded(pod) && startedAt.some((at) => at > running.at);
+  const hasCrashed = restartsSince(pod, running.at).length > 0;
   return hasCrashed || (refused !== null && refused.revision !== stable);
 }
 

@@ -51,6 +51,7 @@ export {
   probeRecoversBy,
   readyDeadline,
   reloadingUntil,
+  restartsSince,
 } from './reloading.ts';
 export { allowedFailures, allowedUnavailable, countReached, maxUnavailablePods } from './shares.ts';
 export {

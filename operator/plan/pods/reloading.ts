@@ -10,7 +10,7 @@
 
 import type { Millis, Policy, Running, TargetPod } from '../../../lib/model/situation.ts';
 import { isActive, type Snapshot, wasGivenUp } from '../state/index.ts';
-import { wasOnceReady } from './pod-health.ts';
+import { countRestarts, wasOnceReady } from './pod-health.ts';
 import { isUnreported, reportsDeadline } from './sidecar-reports.ts';
 import { countRepeats } from './starting.ts';
 import { reloadsInPlace, timeoutMs } from './state.ts';
@@ -21,6 +21,13 @@ const STATUS_LAG_MS: Millis = 3_000;
 /** `Booted` and `Adopted` mean that the app has had these files from its start. */
 export function hasReloaded({ running }: TargetPod): boolean {
   return running?.proof !== 'Booted' && running?.proof !== 'Adopted';
+}
+
+/** The times of the restarts after `since`. Empty for a pod that has not reloaded. */
+export function restartsSince(pod: TargetPod, since: Millis): readonly Millis[] {
+  // If the node's clock is ahead, even a first start seems to come after the reload.
+  const hasExited = countRestarts(pod) > 0 || pod.endedAt.length > 0;
+  return hasReloaded(pod) && hasExited ? pod.startedAt.filter((start) => start > since) : [];
 }
 
 /** The app was told to reload, and nothing confirms that it has finished. */

@@ -226,7 +226,7 @@ function applyEvent(fleet: Fleet, { verb, n }: FleetEvent): void {
     case 'back':
       return change(fleet, name, { link: { kind: 'connected' } });
     case 'restart':
-      return change(fleet, name, { startedAt: [fleet.now] });
+      return change(fleet, name, { startedAt: [0, fleet.now] });
     case 'join':
       return fleet.scriptedPods.has(name) ? undefined : join(fleet, name);
     case 'edit':

@@ -157,7 +157,7 @@ test('a pod in back-off has time to start on the revision, whatever it restarted
 test('a pod that exits on the revision fails with that exit', () => {
   const messageAfter = (at: number) => {
     const exit = { at, message: 'container app exited with code 1' };
-    const answer = answerAt(T + 60_000, { startedAt: [T + 2_000], exit });
+    const answer = answerAt(T + 60_000, { startedAt: [1_000, T + 2_000], exit });
     return answer.kind === 'failed' && answer.failure.message;
   };
   const symptom = 'pod-1 restarted after it applied r2, and has not been Ready since';
@@ -165,4 +165,20 @@ test('a pod that exits on the revision fails with that exit', () => {
     [messageAfter(T + 1_000), messageAfter(T - 5_000)],
     [`${symptom}; container app exited with code 1`, symptom],
   );
+});
+
+test('without a way back, a recent restart counts although the first start is forgotten', () => {
+  const fleet = aFleet(1, aPolicy({ restarts: 0 }));
+  const { progress } = fleet.reconcile();
+  const running = { revision: 'r2', at: T, proof: 'Confirmed' } as const;
+  change(fleet, 'pod-1', { running, asked: null, ready: true, startedAt: [1_000, T + 5_000] });
+  const kindAt = (now: number) => {
+    // The certificate of stable has expired.
+    const situation = { ...fleet.situation(), now, expiries: new Map([['r1', T]]) };
+    const [pod] = situation.pods;
+    assert.ok(pod);
+    const view = viewOf(situation, { ...progress, stable: 'r1', candidate: 'r2' });
+    return readAnswer(view, pod, 'r2').kind;
+  };
+  assert.deepEqual([kindAt(T + 10_000), kindAt(T + 400_000)], ['failed', 'applied']);
 });

@@ -86,9 +86,11 @@ function isReplaced(pod: TargetPod): pod is ReplacedPod {
 
 function forgetOldRestarts(snapshot: Snapshot, pod: TargetPod): TargetPod {
   const isRecent = (at: Millis) => at > snapshot.now - FORGET_RESTART_MS;
-  const hasOldRestarts = !pod.startedAt.every(isRecent);
-  if (!hasOldRestarts || !pod.ready) return pod;
-  return { ...pod, startedAt: pod.startedAt.filter(isRecent) };
+  const startedAt = pod.startedAt.filter(isRecent);
+  const forgotten = pod.startedAt.length - startedAt.length;
+  if (forgotten === 0 || !pod.ready) return pod;
+  // The first starts are the oldest, so they are forgotten first.
+  return { ...pod, startedAt, firstStarts: Math.max(0, (pod.firstStarts ?? 1) - forgotten) };
 }
 
 /**

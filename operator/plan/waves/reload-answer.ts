@@ -22,6 +22,7 @@ import {
   probeRecoversBy,
   readyDeadline,
   reloadingUntil,
+  restartsSince,
   retryWaitsUntil,
   timeoutMs,
   wasOnceReady,
@@ -227,11 +228,6 @@ function countBlamedRestarts({ rollout }: Snapshot, pod: TargetPod, running: Run
   const startsInBake = pod.startedAt.filter((start) => start > rollout.since);
   // If the node's clock is ahead, even a first start seems to be in the bake.
   return Math.min(startsInBake.length, countRestarts(pod));
-}
-
-/** The times of the restarts after `since`. Empty for a pod that has not reloaded. */
-function restartsSince(pod: TargetPod, since: Millis): readonly Millis[] {
-  return hasReloaded(pod) ? pod.startedAt.filter((start) => start > since) : [];
 }
 
 export function failedAnswer(reason: Failure['reason'], message: string): PodAnswer {

@@ -281,3 +281,18 @@ test('the fix for a failed rollout begins when minInterval ends, also with onNew
   assert.equal(failure, null);
   assert.match(log.join('\n'), /pod-1 <- good-2/);
 });
+
+const CLOCK_GOES_BACK_AFTER_START = `lag exec 5 3 2000 down
+create
+join pod-1
+edit good-0
+rest
+edit good-12
+clock -60000
+rest`;
+
+test('the first start of an app is no restart, even if its time is later than the reload', async () => {
+  const { failure, log } = await retell(CLOCK_GOES_BACK_AFTER_START.split('\n'), false);
+  assert.equal(failure, null);
+  assert.match(log.join('\n'), /stable good-12/);
+});
