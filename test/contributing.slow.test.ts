@@ -29,6 +29,7 @@ const COPIED = [
   'hack/demo/quick-policy.ts',
   'hack/generate',
   'hack/images',
+  'hack/release/packages.ts',
   'docs',
   'charts',
   'test/node-only/fleet',
