@@ -221,6 +221,20 @@ test('consecutive failures back off up to the maximum, and an event resets the b
   assert.deepEqual(waits, [1, 2, 4, 4, 1]);
 });
 
+test('a version that expired in an outage resets the backoff, but one that keeps expiring does not', async (t) => {
+  const tuning = { baseBackoffMs: 1, maxBackoffMs: 64, random: () => 1 };
+  const { server, store, waits } = start(t, {}, tuning);
+  const expired = { type: 'ERROR', object: { kind: 'Status', code: 410 } };
+  const first = await server.streamList();
+  await store.synced;
+  for (const status of [503, 503, 410]) server.refuseNext(refusalOf('WATCH', status, null));
+  first.cut();
+  (await server.streamList()).send(expired);
+  (await server.streamList()).send(expired);
+  await server.nextWatch();
+  assert.deepEqual(waits, [1, 2, 4, 1, 2, 4]);
+});
+
 test('Retry-After is honoured', async (t) => {
   const { waits } = start(
     t,

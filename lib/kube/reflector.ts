@@ -330,7 +330,9 @@ function recordFailure(reflector: Reflector, error: unknown): number {
   const { baseBackoffMs: baseMs, maxBackoffMs: maxMs, random } = tuning;
   const { reason, retryAfterMs } =
     error instanceof KubeError ? error : { reason: 'Unexpected', retryAfterMs: null };
-  reflector.failuresInARow += 1;
+  // After an outage, this answer shows that the server is back. The list must not wait any longer.
+  const isBack = isExpired(error) && reflector.version !== null && health.failing !== null;
+  reflector.failuresInARow = isBack ? 1 : reflector.failuresInARow + 1;
   const message = error instanceof Error ? error.message : String(error);
   health.failing = error instanceof KubeError ? error.summary : message;
   if (reason === 'Garbled') health.garbled += 1;

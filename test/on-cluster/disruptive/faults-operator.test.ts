@@ -102,5 +102,11 @@ story(
       await onCluster('wait');
     }
     await succeeds(fleet, start, 'v2');
+    // The next story would otherwise meet an operator that does not see its objects yet.
+    const isFailing = /^fleetreload_watch_failing\{.*\} 1$/m;
+    await until(
+      'the watches are back',
+      async () => !isFailing.test(await fleet.operator.metrics()),
+    );
   },
 );
