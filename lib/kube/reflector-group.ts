@@ -32,6 +32,7 @@ type StartedReflector = {
   readonly scope: Scope;
   /** When the first list was complete, or null. */
   syncedAt: number | null;
+  readonly isCurrent: () => boolean;
   /** Resolves when `watchLast` need not wait for this collection any more. */
   readonly ready: Promise<unknown>;
   /** Resolves when the namespace is given up, because this list is forbidden. */
@@ -66,14 +67,18 @@ export function createReflectors(
     /**
      * Since when the collection is synced for the namespace, in ms since 1970. Null before that.
      */
-    seesSince: (name: string, namespace: string) =>
-      started.find((it) => it.name === name && (it.scope === null || it.scope === namespace))
-        ?.syncedAt ?? null,
+    seesSince: (name: string, namespace: string) => find(name, namespace)?.syncedAt ?? null,
+    /** Whether the collection follows the API server right now, for the namespace. */
+    isCurrent: (name: string, namespace: string) => find(name, namespace)?.isCurrent() ?? false,
     /** Resolves when every collection is synced or forbidden. */
     known: async (): Promise<void> => void (await Promise.all(missing.keys())),
     /** The collections that are not synced yet, such as `pods in shop`. */
     missing: (): readonly string[] => [...missing.values()],
   };
+
+  function find(name: string, namespace: string) {
+    return started.find((it) => it.name === name && (it.scope === null || it.scope === namespace));
+  }
 
   function start<R extends KubeObject, T>(
     watched: Watched<R, T>,
@@ -110,7 +115,14 @@ export function createReflectors(
       ...prerequisites.map((it) => it.givenUp),
     ]);
     const ready = isOptional ? settled : store.synced;
-    const reflector: StartedReflector = { name, scope, syncedAt: null, ready, givenUp };
+    const reflector: StartedReflector = {
+      name,
+      scope,
+      syncedAt: null,
+      isCurrent: store.isCurrent,
+      ready,
+      givenUp,
+    };
     started.push(reflector);
     missing.set(settled, label);
     // Both promises reject only at shutdown.

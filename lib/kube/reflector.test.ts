@@ -235,6 +235,24 @@ test('a version that expired in an outage resets the backoff, but one that keeps
   assert.deepEqual(waits, [1, 2, 4, 1, 2, 4]);
 });
 
+test('the copy is current once a watch is open again, or once a due list is complete', async (t) => {
+  const { server, store } = start(t);
+  const first = await server.streamList();
+  await store.synced;
+  assert.equal(store.isCurrent(), true);
+  first.cut();
+  const second = await server.nextWatch();
+  await until('a quiet watch is enough', store.isCurrent);
+  second.send({ type: 'ERROR', object: { kind: 'Status', code: 410 } });
+  const third = await server.nextWatch();
+  assert.equal(store.isCurrent(), false);
+  third.send(endOfListAt('9'));
+  await until('the list is complete', store.isCurrent);
+  server.refuseNext(refusalOf('WATCH', 429, null, '600'));
+  third.end();
+  await until('the refusal is noticed', () => !store.isCurrent());
+});
+
 test('Retry-After is honoured', async (t) => {
   const { waits } = start(
     t,

@@ -77,6 +77,8 @@ export type Store<T> = {
   /** Resolves when the first list is complete. Rejects if the signal comes first. */
   readonly synced: Promise<void>;
   readonly isSynced: () => boolean;
+  /** False from a failure until a new watch is open, and while a list is due. */
+  readonly isCurrent: () => boolean;
   /** The resourceVersion of the copy; null before the first list, and while a new list is due. */
   readonly resourceVersion: () => string | null;
   readonly health: () => Health;
@@ -110,6 +112,8 @@ type Reflector = {
   /** The resourceVersion of the copy; null: a list is due. */
   version: string | null;
   isSynced: boolean;
+  /** No watch has opened since the last failure. */
+  isCutOff: boolean;
   failuresInARow: number;
 };
 
@@ -149,6 +153,7 @@ export function reflect<R extends KubeObject, T>(
     quickRetriesMs: options.hasNewRight ? [...NEW_RIGHT_RETRIES_MS] : [],
     version: null,
     isSynced: false,
+    isCutOff: false,
     failuresInARow: 0,
   };
 
@@ -159,6 +164,7 @@ export function reflect<R extends KubeObject, T>(
     stripAgain: cache.stripAgain,
     synced: synced.promise,
     isSynced: () => reflector.isSynced,
+    isCurrent: () => !reflector.isCutOff && reflector.version !== null,
     resourceVersion: () => reflector.version,
     health: () => ({ ...reflector.health }),
     ended: begin.then(() => runUntilAborted(reflector)).finally(() => synced.reject(signal.reason)),
@@ -250,6 +256,7 @@ async function watchOnce(reflector: Reflector): Promise<void> {
   try {
     const query = buildWatchQuery(reflector);
     const body = await kube.watch(path, { query, metadataOnly, signal: watchdog.signal });
+    reflector.isCutOff = false;
     for await (const event of eventsOf(request, body)) {
       watchdog.reset();
       recordResponse(reflector);
@@ -330,6 +337,7 @@ function recordFailure(reflector: Reflector, error: unknown): number {
   const { baseBackoffMs: baseMs, maxBackoffMs: maxMs, random } = tuning;
   const { reason, retryAfterMs } =
     error instanceof KubeError ? error : { reason: 'Unexpected', retryAfterMs: null };
+  reflector.isCutOff = true;
   // After an outage, this answer shows that the server is back. The list must not wait any longer.
   const isBack = isExpired(error) && reflector.version !== null && health.failing !== null;
   reflector.failuresInARow = isBack ? 1 : reflector.failuresInARow + 1;

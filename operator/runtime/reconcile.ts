@@ -29,6 +29,8 @@ import { awaitSecrets, holdUnreadable, stayOff } from './unreadable-state.ts';
 const CLEANUP_RETRY_MS: Millis = 2_000;
 /** The pause while it is too early to resume after `kubectl reload on`. */
 const RESUME_RETRY_MS: Millis = 2_000;
+/** The pause while the watch of pods is interrupted. */
+const WATCH_RETRY_MS: Millis = 1_000;
 
 /**
  * Reconciles the policy `namespace/name`.
@@ -53,6 +55,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   // Only the workload's shape says whether its pods may be replaced. The analysis ends with a
   // reconcile.
   if (isGenerated(policy) && context.isAnalysisPending(namespace)) return null;
+  // A canary may have failed while the watch was away, and its bake must not pass on old news.
+  if (!context.sees.pods(namespace)) return context.now() + WATCH_RETRY_MS;
   try {
     return await runSteps(key, context);
   } catch (error) {

@@ -5,7 +5,7 @@
  */
 
 import { hasLeft, isGenerated } from '../../../lib/inject/claim.ts';
-import { POLICIES } from '../../../lib/kube/client.ts';
+import { PODS, POLICIES } from '../../../lib/kube/client.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 import { type PolicyEntry, policiesIn } from '../../../lib/policy/read-policy.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
@@ -98,6 +98,7 @@ export function createWatches(options: WatchOptions) {
     /** What the watches can really read. RBAC may refuse some of them. */
     sees: {
       policiesSince: (namespace) => reflectors.seesSince(POLICIES.plural, namespace),
+      pods: (namespace) => reflectors.isCurrent(PODS.plural, namespace),
       secrets: (namespace) =>
         boundSecrets?.sees(namespace) ??
         reflectors.seesSince(kinds.Secret.plural, namespace) !== null,
