@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { isCode } from '../files/folder.ts';
-import { findListeners } from './processes.ts';
+import { findListener } from './processes.ts';
 
 const CONNECT_MS = 2_000;
 
@@ -12,7 +12,7 @@ const CONNECT_MS = 2_000;
  * A sandbox may hide sockets there, so only a refused connection proves a fault.
  */
 export async function checkPort(port: number, proc: string): Promise<string | null> {
-  if (findListeners(port, proc).length > 0) return null;
+  if (findListener(port, proc) !== null) return null;
   const isRefused = isCode(await findConnectError('127.0.0.1', port), 'ECONNREFUSED');
   const isClosed = isRefused && (await findConnectError('::1', port)) !== null;
   return isClosed ? `nothing listens on port ${port}` : null;

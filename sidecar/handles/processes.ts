@@ -2,7 +2,7 @@
 
 import fs from 'node:fs';
 import { constants } from 'node:os';
-import { nullIfFails, readOrEmpty } from '../files/folder.ts';
+import { nullIfFails, open, readOrEmpty } from '../files/folder.ts';
 import type { Process } from '../state/journal.ts';
 
 export type RunningProcess = Process & { readonly name: string; readonly parent: number };
@@ -98,12 +98,12 @@ export type Memory = { readonly limit: number; readonly free: number };
  * does not share its processes, or the app has another user or more rights.
  */
 export function readContainerMemory(port: number, proc: string): Memory | null {
-  const sockets = findListeners(port, proc);
-  if (sockets.length === 0) return null;
+  const socket = findListener(port, proc);
+  if (socket === null) return null;
   const namesIn = (folder: string) => nullIfFails(() => fs.readdirSync(folder)) ?? [];
   const hasSocket = (pid: string) =>
-    namesIn(`${proc}/${pid}/fd`).some((fd) =>
-      sockets.includes(nullIfFails(() => fs.readlinkSync(`${proc}/${pid}/fd/${fd}`)) ?? ''),
+    namesIn(`${proc}/${pid}/fd`).some(
+      (fd) => nullIfFails(() => fs.readlinkSync(`${proc}/${pid}/fd/${fd}`)) === socket,
     );
   const pid = namesIn(proc).find((name) => /^\d+$/.test(name) && hasSocket(name));
   return pid === undefined ? null : readCgroupMemory(`${proc}/${pid}/root/sys/fs/cgroup`);
@@ -138,20 +138,33 @@ function readCgroupMemory(cgroup: string): Memory | null {
 /** cgroup v1 reports a larger number than this if there is no limit. */
 const NO_LIMIT = 2 ** 60;
 
-/** Returns the sockets that listen on the port, such as `socket:[4711]`. */
-export function findListeners(port: number, proc: string): readonly string[] {
-  return ['tcp', 'tcp6'].flatMap((table) => listeningSockets(`${proc}/net/${table}`, port));
+/** Returns a socket that listens on the port, such as `socket:[4711]`, or null. */
+export function findListener(port: number, proc: string): string | null {
+  const hexPort = port.toString(16).toUpperCase().padStart(4, '0');
+  // The columns of /proc/net/tcp: local and remote address, state, five more, and the inode. The
+  // state 0A is LISTEN.
+  const row = new RegExp(`:${hexPort} \\S+ 0A(?: +\\S+){5} +(\\d+)`);
+  const search = (table: string) => nullIfFails(() => searchLines(`${proc}/net/${table}`, row));
+  const inode = search('tcp') ?? search('tcp6');
+  return inode === null ? null : `socket:[${inode}]`;
 }
 
-function listeningSockets(table: string, port: number): readonly string[] {
-  const portSuffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
-  // The columns are those of /proc/net/tcp. The state 0A is LISTEN.
-  return read(table)
-    .split('\n')
-    .map((line) => line.trim().split(/\s+/))
-    .flatMap(([, local, , state, , , , , , inode]) =>
-      local?.endsWith(portSuffix) && state === '0A' ? `socket:[${inode}]` : [],
-    );
+/**
+ * Returns the group of the first line that matches. The file is read in pieces, because a table of
+ * sockets has a line for each connection of the pod. Throws if the file cannot be read.
+ */
+function searchLines(path: string, pattern: RegExp): string | null {
+  using file = open(path, fs.constants.O_RDONLY);
+  const piece = Buffer.allocUnsafe(4096);
+  let unfinished = '';
+  for (;;) {
+    const length = fs.readSync(file.fd, piece);
+    const text = unfinished + piece.toString('latin1', 0, length);
+    const end = length === 0 ? text.length : text.lastIndexOf('\n') + 1;
+    const found = pattern.exec(text.slice(0, end))?.[1] ?? null;
+    if (found !== null || length === 0) return found;
+    unfinished = text.slice(end);
+  }
 }
 
 function numberIn(text: string): number | null {
