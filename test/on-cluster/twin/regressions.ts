@@ -314,6 +314,10 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=StatefulSet replicas=1 strategy=OnDelete reads=env : release+image rest undo 2 replace bad-release scale=4 8 bad-release+image 8 revert',
   },
+  // The twin's pods read an edit because the story removed them. Ours have no room to try it.
+  'edit-after-lost-pods': {
+    story: 'replicas=4 strategy=surgeAll quota=4 reads=env : image rest delete-old-sets edit',
+  },
   // An uninstall leaves no hold and no detached pod.
   'uninstall-in-release': { story: 'bake=30 : release+image 6 uninstall' },
   'uninstall-in-edit': { story: 'replicas=2 minReady=15 : edit 5 uninstall 3 image' },

@@ -106,10 +106,11 @@ function endsLikeTwin(sample: Sample): boolean {
 
 /**
  * Whether the edit has to wait, because no pod can be added and none may be stopped. The status
- * must name the obstacle, and the twin must not have the edit either.
+ * must name the obstacle. The twin may have the edit only because the story has removed its pods:
+ * all its new pods then read the untried edit, which ours must not do.
  */
-function mustWaitWithEdit({ ours, plain, git }: Sample): boolean {
-  if (hasArrived(plain, git) || !ours.pods.every(isGood)) return false;
+function mustWaitWithEdit({ ours, plain, git, tookPodsSinceTemplate }: Sample): boolean {
+  if ((hasArrived(plain, git) && !tookPodsSinceTemplate) || !ours.pods.every(isGood)) return false;
   if (git.policy === 'sidecar' || !runsTemplate(ours, git) || !namesObstacle(ours)) return false;
   const isQuotaFull = git.quota === git.replicas;
   const canSurge = git.kind === 'Deployment' && !['Recreate', 'surge0'].includes(git.strategy);

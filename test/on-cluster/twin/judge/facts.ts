@@ -48,6 +48,8 @@ export type Facts = {
   readonly actions: readonly Action[];
   /** One of these actions has changed the pod template. */
   readonly hasNewTemplate: boolean;
+  /** An action has removed or added pods, and no later one has changed the pod template. */
+  readonly tookPodsSinceTemplate: boolean;
   /** Since the last action, a pod has had Git's config. */
   readonly hadCanary: boolean;
   /** How often the story has applied a bad commit again. */
@@ -119,6 +121,7 @@ export function beginFacts(git: Commit): Facts {
     stableImages: new Set([git.image]),
     actions: [],
     hasNewTemplate: false,
+    tookPodsSinceTemplate: false,
     hadCanary: false,
     repeats: 0,
     refusal: null,
@@ -180,6 +183,8 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
     limit: facts.limit ?? findLimit(action, { ...moment, ...facts, ...template }),
     steppedAt: Infinity,
     actions: [...facts.actions, action],
+    tookPodsSinceTemplate:
+      takesPods(action) || (facts.tookPodsSinceTemplate && !changesTemplate(action)),
     hadCanary: false,
     repeats: facts.repeats + Number(hasChange(action, 'again')),
     mostReplicas: Math.max(facts.mostReplicas, git.replicas),
@@ -320,11 +325,13 @@ function listPausedPods(facts: Facts, action: Action, uids: readonly string[]): 
  * For a new template, a Parallel StatefulSet deletes its highest pod even while a lower one is
  * down.
  */
-function takesExtraPod({ verb, changes }: Action, { git, ours, plain }: Moment): boolean {
-  const isTemplate =
-    verb === 'undo' || verb === 'restart' || changes.some(({ kind }) => kind !== 'edit');
+function takesExtraPod(action: Action, { git, ours, plain }: Moment): boolean {
   const areBothShort = [ours, plain].every((view) => readyPods(view).length < git.replicas);
-  return git.strategy === 'Parallel' && isTemplate && areBothShort;
+  return git.strategy === 'Parallel' && changesTemplate(action) && areBothShort;
+}
+
+function changesTemplate({ verb, changes }: Action): boolean {
+  return verb === 'undo' || verb === 'restart' || changes.some(({ kind }) => kind !== 'edit');
 }
 
 /** We hold a controller while a pod is starting, but not if that pod fails or we cannot act. */

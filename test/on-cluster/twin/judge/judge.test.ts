@@ -237,6 +237,17 @@ for (const [story, pods, rule] of [
   test(`"${story}" that ends with [${pods}] breaks ${rule || 'no rule'}`, () =>
     assert.equal(brokenAtEnd(aSample(story, pods)), rule));
 
+for (const [steps, rule] of [
+  ['delete=oldest edit', ''],
+  ['delete=oldest release', 'wedge'],
+  ['edit', 'wedge'],
+] as const)
+  test(`an edit that a quota blocks, and that the twin has after "${steps}", breaks ${rule || 'no rule'}`, () => {
+    const policy = { ...HEALTHY, phase: 'Paused', message: 'exceeded quota' };
+    const sample = aSample(`replicas=1 quota=1 : ${steps}`, 'v0/v0 | v0/v1', { policy });
+    assert.equal(brokenAtEnd(sample), rule);
+  });
+
 /** A ReplicaSet after a finished rollout. */
 const SET = { name: 'web-1', revision: 1, replicas: 1, desiredReplicas: 1, bound: 'rest.0' };
 const CAUTIOUS = { ...HEALTHY, phase: 'Paused', reason: 'PodsMayBeOlder', isProtected: false };
