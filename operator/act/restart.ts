@@ -71,6 +71,9 @@ function offerSlots(
     const sources = isRenewalStopped ? withoutRenewed(policy, stored) : stored;
     return { revision: content.name, sources };
   };
+  // A StatefulSet or DaemonSet does not report a refused pod in its status.
+  const hasOwnSlots = startsOn.values().some((rule) => typeof rule === 'number');
+  const mayRefuse = hasOwnSlots || situation.workloads.some(({ stuck }) => stuck !== null);
   const { uid } = policy.metadata;
   context.slots.offer(uid, {
     stable: contentOf(progress.stable),
@@ -78,7 +81,7 @@ function offerSlots(
     names,
     ...(situation.revoked && { revoked }),
     freeSlots: slots,
-    ...(situation.workloads.some(({ stuck }) => stuck !== null) && { refusingAt: situation.now }),
+    ...(mayRefuse && { refusingAt: situation.now }),
     ...(isAboutToChange(situation, progress) && { isEarly: true }),
     seen: listSlots(selected),
     known: references,

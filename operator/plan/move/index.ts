@@ -12,7 +12,6 @@ export {
   whyUnwanted,
 } from './judge-deletions.ts';
 export { findLostNodeFailure, sayLostPods } from './lost.ts';
-export { revisionOfNewPod } from './new-pods.ts';
 export { nextInReleases } from './release.ts';
 export { assignToSidecars, sidecarTimes } from './reload.ts';
 export {

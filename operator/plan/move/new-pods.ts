@@ -5,8 +5,8 @@
  * A "slot" is the permission for one new pod to start on the candidate. A wave of 3 pods, of which
  * one is Ready on the candidate, has 2 slots left. The webhook hands them out as pods are created.
  *
- * This file counts the slots. The pods of a release need none (new-release-pods.ts), and nor do
- * those of `doAllStartOnCandidate`.
+ * This file counts the slots. A release has its own (new-release-pods.ts), and the pods of
+ * `doAllStartOnCandidate` need none.
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
@@ -22,19 +22,6 @@ import {
 import { hasUnpassedRelease, isTriedOnFirstPods } from '../releases/index.ts';
 import { currentRestart, isActive, type Snapshot, type View } from '../state/index.ts';
 import { hasSlot, waveSize } from '../waves/index.ts';
-
-/**
- * The revision of a new pod. In a release, `rule` is the revision of the pod's template (see
- * new-release-pods.ts). Otherwise it is `waves`, and the slots decide. The result `slot` means
- * that the pod gets the candidate, and uses up one slot.
- */
-export function revisionOfNewPod(
-  rule: 'candidate' | 'stable' | 'waves',
-  freeSlots: number,
-): 'candidate' | 'stable' | 'slot' {
-  if (rule !== 'waves') return rule;
-  return freeSlots > 0 ? 'slot' : 'stable';
-}
 
 /** How many more pods may start on the candidate. */
 export function slotsLeft(view: View): number {

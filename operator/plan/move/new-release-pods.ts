@@ -3,7 +3,7 @@
  * stable. A pod of the new template starts on the candidate if the wave has room for it.
  *
  * Each pod is decided once, in one of two places:
- * - `shouldPinToCandidate`: the webhook pins the pod. The pod does not exist yet.
+ * - `chooseRule`: the webhook pins the pod. The pod does not exist yet.
  * - `bootsOnCandidate`: the pod has no pin, and its sidecar asks for its first files.
  *
  * A Deployment (`keepsOldTemplate`) creates only as many new pods as its bounds allow. A
@@ -18,36 +18,36 @@ import { isUnbounded, openReleases } from '../releases/index.ts';
 import type { Release, View } from '../state/index.ts';
 import { allowedInRelease, releasedPods } from '../waves/index.ts';
 
-/** Tells the webhook, for each template of an open release, which revision its next pod gets. */
+type Rule = 'candidate' | 'stable' | number;
+
+/** Tells the webhook, for each template of an open release, which revision its next pods get. */
 export function startsOnByTemplate(view: View): Restarts['startsOn'] {
-  const startsOn = new Map<string, 'candidate' | 'stable'>();
+  const startsOn = new Map<string, Rule>();
   for (const release of openReleases(view))
-    for (const template of release.owner.templates) {
-      const getsCandidate =
-        template === release.template
-          ? shouldPinToCandidate(view, release)
-          : mayGetContentFirst(template.name, release.owner) && hasRoomInWave(view, release);
-      startsOn.set(template.name, getsCandidate ? 'candidate' : 'stable');
-    }
+    for (const template of release.owner.templates)
+      startsOn.set(template.name, chooseRule(view, release, template.name));
   return startsOn;
 }
 
-/** For the next pod of the new template, which the webhook is about to pin. */
-function shouldPinToCandidate(view: View, release: Release): boolean {
-  if (view.rollout.kind === 'Pending') return false;
+/** For the next pods of a template, which the webhook is about to pin. */
+function chooseRule(view: View, release: Release, template: string): Rule {
+  if (template !== release.template.name)
+    return mayGetContentFirst(template, release.owner) ? slotsInWave(view, release) : 'stable';
+  if (view.rollout.kind === 'Pending') return 'stable';
   // A Deployment's bounds let it create only pods for which the wave has room.
-  if (release.keepsOldTemplate || mustHaveCandidate(view, release)) return true;
+  if (release.keepsOldTemplate || mustHaveCandidate(view, release)) return 'candidate';
   // With `harm` we replace no serving pod. An only pod that started on stable would stay there.
   const isOnlyChance = view.harm !== undefined && release.owner.wanted <= 1;
-  if (isOnlyChance && currentHold(view) === null) return true;
-  return hasRoomInWave(view, release);
+  return isOnlyChance && currentHold(view) === null ? 'candidate' : slotsInWave(view, release);
 }
 
-function hasRoomInWave(view: View, release: Release): boolean {
+/** The webhook counts these slots, because a scale-up may add pods before the next reconcile. */
+function slotsInWave(view: View, release: Release): Rule {
   const { isOrdered, missing } = release.owner;
   // All missing pods may be made before the next reconcile, unless each waits for the one before.
   const coming = isOrdered ? 1 : Math.max(1, missing);
-  return releasedPods(view, release).length + coming <= allowedInRelease(view, release);
+  const room = allowedInRelease(view, release) - releasedPods(view, release).length;
+  return coming <= room ? room : 'stable';
 }
 
 /**

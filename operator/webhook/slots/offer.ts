@@ -20,17 +20,17 @@ export type Offer = {
    */
   readonly isEarly?: boolean;
   /**
-   * The time when `seen` was read. Set only while the API server is refusing new pods, for example
-   * because a quota is full.
+   * The time when `seen` was read. Set only while the API server may be refusing new pods, for
+   * example because a quota is full.
    */
   readonly refusingAt?: number;
   /** The slots of pods that the reconcile has seen. `freeSlots` already accounts for them. */
   readonly seen: ReadonlySet<string>;
   /**
    * The revision that pods of each ReplicaSet or ControllerRevision start with. `waves` means that
-   * it depends on `freeSlots`.
+   * it depends on `freeSlots`, and a number takes the place of `freeSlots`.
    */
-  readonly templates: ReadonlyMap<string, 'candidate' | 'stable' | 'waves'>;
+  readonly templates: ReadonlyMap<string, 'candidate' | 'stable' | 'waves' | number>;
   /**
    * The uids of the pod controllers that the reconcile has judged. Other pods wait for the next
    * one.

@@ -192,6 +192,44 @@ test('a pod that a quota refused leaves its slot to the next pod', async () => {
   assert.equal(await next, 'r2');
 });
 
+/** The offer for a StatefulSet's new template, whose wave has room for `room` more pods. */
+function anOfferWithRoom(room: number, refusingAt: number, ...seen: readonly string[]) {
+  const templates = new Map([['web-2', room]]);
+  return {
+    stable,
+    candidate,
+    freeSlots: 0,
+    known: null,
+    templates,
+    refusingAt,
+    seen: new Set(seen),
+  };
+}
+
+test("a scale-up beside the successor of a release's canary gets no second candidate", async () => {
+  const { slots, take } = aLedger();
+  slots.offer('web', anOfferWithRoom(1, 0));
+  assert.equal(await take({ template: 'web-2' }), 'r2');
+  const second = take({ template: 'web-2' });
+  slots.offer('web', anOfferWithRoom(0, 10, 'p1'));
+  assert.equal(await second, 'r1');
+});
+
+test("a release's canary that a quota refused gets the candidate at its next try", async () => {
+  const { slots, take } = aLedger();
+  slots.offer('web', anOfferWithRoom(1, 0));
+  assert.equal(await take({ template: 'web-2' }), 'r2');
+  const again = take({ template: 'web-2' });
+  slots.offer('web', anOfferWithRoom(1, 1_000));
+  assert.equal(await again, 'r2');
+});
+
+test('the room of a release is no slot for the pods of another workload', async () => {
+  const { slots, take } = aLedger();
+  slots.offer('web', anOfferWithRoom(1, 0));
+  assert.deepEqual([await take(), await take({ template: 'web-2' })], ['r1', 'r2']);
+});
+
 test('a pod of a new workload does not get the offer for a deleted one of the same name', async () => {
   const { take, slots } = aLedger();
   const offerFor = (controller: string, content: typeof stable) =>

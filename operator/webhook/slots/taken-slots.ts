@@ -5,7 +5,6 @@
  * A slot is counted from the moment that it is taken, until an offer accounts for its pod.
  */
 
-import { revisionOfNewPod } from '../../plan/move/index.ts';
 import type { Offer, OfferedRevision, SlotRequest } from './offer.ts';
 
 /** The revision that a new pod gets, and the id by which a reconcile will recognize that pod. */
@@ -50,14 +49,20 @@ export function takeCandidate(
   request: SlotRequest,
   { slot, now }: { readonly slot: string; readonly now: number },
 ): OfferedRevision | null {
-  const { candidate, templates, freeSlots } = offer;
-  if (candidate === null) return null;
+  const { candidate } = offer;
+  const allowed = findAllowance(offer, request);
+  if (candidate === null || allowed === 'stable') return null;
+  if (allowed === 'candidate') return candidate;
   const inUse = [...taken.values()].filter((it) => it.content.revision === candidate.revision);
-  const takesNoSlot = request.isTrial || request.isGivenUp?.();
-  const slotsLeft = takesNoSlot ? 0 : freeSlots - inUse.length;
-  const choice = revisionOfNewPod(templates.get(request.template ?? '') ?? 'waves', slotsLeft);
-  if (choice === 'slot') taken.set(slot, { content: candidate, at: now, wasAskedAgain: false });
-  return choice === 'stable' ? null : candidate;
+  if (request.isTrial || request.isGivenUp?.() || inUse.length >= allowed) return null;
+  taken.set(slot, { content: candidate, at: now, wasAskedAgain: false });
+  return candidate;
+}
+
+/** The revision of the pod's template, or the number of slots for such pods. */
+function findAllowance({ templates, freeSlots }: Offer, { template }: SlotRequest) {
+  const rule = templates.get(template ?? '') ?? 'waves';
+  return rule === 'waves' ? freeSlots : rule;
 }
 
 /** Forgets each slot whose pod the offer already counts, or whose pod has not appeared in time. */
@@ -74,10 +79,12 @@ export function dropSettledSlots(taken: TakenSlots, offer: Offer, now: number): 
 export function mayHaveRefusedSlots(
   taken: TakenSlots,
   offer: Offer | null,
-  { slot, isTrial, isHurried }: SlotRequest,
+  request: SlotRequest,
 ): boolean {
   if (offer?.refusingAt === undefined) return false;
+  const { slot, isTrial, isHurried } = request;
   const hasSlot = taken.has(slot ?? '');
   if (isTrial || isHurried || hasSlot) return false;
-  return taken.size > 0 && taken.size >= offer.freeSlots;
+  const allowed = findAllowance(offer, request);
+  return typeof allowed === 'number' && taken.size > 0 && taken.size >= allowed;
 }

@@ -314,6 +314,12 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=StatefulSet replicas=1 strategy=OnDelete reads=env : release+image rest undo 2 replace bad-release scale=4 8 bad-release+image 8 revert',
   },
+  // A scale-up comes at the moment when a release's canary is replaced. From seed 820796.
+  'scale-up-beside-canary': {
+    story:
+      'kind=StatefulSet policy=restart reads=env bad=crash : restart 5 bad-edit 2 scale=4 rest edit',
+    copies: 4,
+  },
   // The twin's pods read an edit because the story removed them. Ours have no room to try it.
   'edit-after-lost-pods': {
     story: 'replicas=4 strategy=surgeAll quota=4 reads=env : image rest delete-old-sets edit',
