@@ -56,13 +56,20 @@ export function bundlePlugin(format: 'cjs' | 'esm' = 'esm'): Promise<Bundle> {
   });
 }
 
+/**
+ * These lines are valid in sh and in JavaScript. `env -S` would be plainer, but Alpine lacks it.
+ * With V8's small initial heap, garbage collection takes a sixth of a command's CPU time.
+ */
+const START_NODE = `#!/bin/sh\n':' //; exec node --min-semi-space-size=32 "$0" "$@"`;
+
 /** The plugin as one file for Node.js, which caches its compiled code: see cli/launcher.ts. */
 export async function bundleLauncher(): Promise<Buffer> {
   const code = (await bundlePlugin('cjs')).bytes.toString().replace(/^#!.*/, '');
-  return await bundle(join(CLI, 'launcher.ts'), 'esm', {
+  const launcher = await bundle(join(CLI, 'launcher.ts'), 'esm', {
     FLEETRELOAD_PLUGIN: `(function (require, __filename) {'use strict';${code}\n})`,
     FLEETRELOAD_PLUGIN_DIGEST: hash('sha256', code),
   });
+  return Buffer.from(launcher.toString().replace(/^#!.*/, () => START_NODE));
 }
 
 const CHARTS = join(import.meta.dirname, '../../charts');
