@@ -13,7 +13,7 @@ import { apply } from '../../test/on-cluster/twin/stage/api.ts';
 import { isReady, type Pod, pidOf } from '../../test/support/containers.ts';
 import { makeUnlabelled } from '../../test/support/fleet.ts';
 import { HANG_TIMEOUT, kubectl } from '../../test/support/kubectl.ts';
-import { installOperator, type Operator, USUAL_LEASE } from '../../test/support/operator.ts';
+import { installOperator, USUAL_LEASE } from '../../test/support/operator.ts';
 import { until } from '../../test/support/until.ts';
 import { type Client, requestFromAllPods } from '../../test/third-party/apps/clients/client.ts';
 import { createWebClient } from '../../test/third-party/apps/clients/http.ts';
@@ -24,6 +24,7 @@ import {
   startTraffic,
 } from '../../test/third-party/apps/traffic.ts';
 import type { BenchCluster, Findings } from './findings.ts';
+import { listOurPids } from './idle.ts';
 import { privateMb } from './measure.ts';
 import { type AppOptions, appManifests, configManifest, PORT, REPLICAS } from './peers-app.ts';
 
@@ -101,7 +102,7 @@ export async function peersBench(cluster: BenchCluster): Promise<Findings> {
     what,
     ...measured.map((cells) => cells[i]?.[1] ?? ''),
   ]);
-  const description = `${REPLICAS} pods, and ${REQUESTS_PER_SECOND} requests a second to their Service for ${WINDOW_SECONDS} s after the edit. Nobody reverts a bad edit. The app rereads its file in the last two columns. Infinity means not in that time. Our controllers are all replicas of the operator and the webhook, and RSS counts the Node.js binary in each process. Reloader is built without optimisation. The load average was ${loadavg()[1]}.`;
+  const description = `${REPLICAS} pods, and ${REQUESTS_PER_SECOND} requests a second to their Service for ${WINDOW_SECONDS} s after the edit. Nobody reverts a bad edit. The app rereads its file in the last two columns. Infinity means not in that time. Our controllers are all replicas of the operator and the webhook. Reloader is built without optimisation. The load average was ${loadavg()[1]}.`;
   const columns = ['', ...CONTENDERS.map(({ name }) => name)];
   return { tables: [{ title: 'Beside the peers', description, columns, rows }], broken: [] };
 }
@@ -191,12 +192,6 @@ async function watchPods({ client, pods }: Install) {
     await sleep(POLL_MS);
   }
   return { firstSeconds, allSeconds, reached: reached.size };
-}
-
-function listOurPids({ pods, webhooks }: Operator): readonly number[] {
-  return [...pods(), ...webhooks()].flatMap((pod) =>
-    (pod.status?.containerStatuses ?? []).map(({ name }) => pidOf(pod, name)),
-  );
 }
 
 function measureMemory(controllerPids: readonly number[], pods: readonly Pod[]): readonly Cell[] {
