@@ -226,3 +226,18 @@ test('at most 32 requests per namespace wait for a reconcile', async () => {
   await Promise.all(questions);
   assert.deepEqual(asked.slice(31), ['flood waits', 'flood is hurried', 'web waits']);
 });
+
+test("a connection's first question may wait longer than a handshake may take", async () => {
+  const clock = turnedClock();
+  const { port, state } = await aReplica('r1', clock);
+  const decided = Promise.withResolvers<boolean>();
+  let asked = 0;
+  const keeps: Slots['keeps'] = () => (asked++, decided.promise);
+  state.slots = { ...createSlots({ now: () => 0 }), keeps };
+  const answer = aLeaderClient(port).askHold({ policy: 'web', pod: 'web-0' });
+  await until('the leader has the question', () => asked === 1);
+  clock.turn(NO_TIMEOUT_MS);
+  decided.resolve(true);
+  assert.equal(await answer, true);
+  assert.equal(asked, 1, 'a second try would outlast the timeout of the webhook');
+});

@@ -47,10 +47,7 @@ type SlotPortOptions = {
   readonly timeoutMs?: number;
 };
 
-/**
- * These limits apply to a connection until its first answer. The webhook's replicas then keep their
- * connections open.
- */
+/** These limits apply to a connection until it has shown the webhook's token. */
 const LIMITS: Limits = {
   perSecond: 100,
   burst: 200,
@@ -91,7 +88,7 @@ export async function serveSlots(options: SlotPortOptions) {
   const timeouts = { ...TIMEOUTS, headersTimeout: timeoutMs, requestTimeout: timeoutMs };
   const server = createServer(timeouts, (request, response) => {
     answer(request).then(
-      (reply) => respond(request, response, reply),
+      (reply) => respond(response, reply),
       // The client closed the connection in the middle of the body.
       () => response.destroy(),
     );
@@ -103,6 +100,8 @@ export async function serveSlots(options: SlotPortOptions) {
         !isSameSecret(head.headers.authorization ?? '', `Bearer ${token}`)
       )
         return sendAnswer(socket, { status: 401, body: 'the token is not that of the webhook' });
+      // The first question may wait for a reconcile, and so outlast the time for a handshake.
+      listener.completeHandshake(socket);
       // The connection is the webhook's, so the HTTP server gets it with all its requests.
       server.emit('connection', socket);
       socket.resume();
@@ -126,23 +125,18 @@ export async function serveSlots(options: SlotPortOptions) {
       await listener.close();
     },
   };
+}
 
-  /**
-   * Sends the reply. The connection stays open without a decision too, because questions of other
-   * namespaces share it.
-   */
-  function respond(
-    { socket }: IncomingMessage,
-    response: ServerResponse,
-    { status, body }: HttpReply,
-  ): void {
-    const keepsConnection = status === 200 || UNDECIDED_STATUSES.includes(status);
-    if (keepsConnection) listener.completeHandshake(socket);
-    const type = status === 200 ? 'application/json' : 'text/plain';
-    response
-      .writeHead(status, { 'content-type': type, ...(!keepsConnection && { connection: 'close' }) })
-      .end(body);
-  }
+/**
+ * Sends the reply. The connection stays open without a decision too, because questions of other
+ * namespaces share it.
+ */
+function respond(response: ServerResponse, { status, body }: HttpReply): void {
+  const keepsConnection = status === 200 || UNDECIDED_STATUSES.includes(status);
+  const type = status === 200 ? 'application/json' : 'text/plain';
+  response
+    .writeHead(status, { 'content-type': type, ...(!keepsConnection && { connection: 'close' }) })
+    .end(body);
 }
 
 /** The returned function answers one request of the webhook. */
