@@ -15,7 +15,7 @@ import {
 } from '../../lib/kube/replica-sets.ts';
 import type { Template } from '../../lib/kube/templates.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
-import type { Plan, SetChange } from '../../lib/model/situation.ts';
+import type { Plan, SetChange, Situation } from '../../lib/model/situation.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { ActContext } from './act-context.ts';
 
@@ -63,6 +63,22 @@ export async function writeSets(
     }
   }
   return stopped;
+}
+
+/**
+ * The changes that may be written although the plan was not recorded: those of each Deployment
+ * whose recorded wave has shrunk. A cap counts pods, so after a scale-down it could cover them all.
+ */
+export function findShrunkSets(situation: Situation, { progress, sets }: Plan): Plan['sets'] {
+  const recorded = situation.progress;
+  if (progress.rollout !== recorded?.rollout || progress.wave !== recorded.wave) return [];
+  const lowersCap = ({ owner, template, bound }: SetChange) => {
+    const templates = situation.workloads.find(({ name }) => name === owner)?.templates;
+    const cap = templates?.find(({ name }) => name === template)?.bound;
+    return cap?.role === 'candidate' && bound?.role === 'candidate' && bound.pods < cap.pods;
+  };
+  const shrunk = new Set(sets.filter(lowersCap).map(({ owner }) => owner));
+  return sets.filter(({ owner }) => shrunk.has(owner));
 }
 
 /**

@@ -10,6 +10,7 @@ import { earliest } from '../../lib/model/words.ts';
 import { record } from '../act/record.ts';
 import { nextRenewalAt } from '../act/renew-holds.ts';
 import { limitSlots } from '../act/restart.ts';
+import { findShrunkSets, writeSets } from '../act/write-bounds.ts';
 import { SecretsUnknownError } from '../observe/installation/rights.ts';
 import { type Observed, observe } from '../observe/observe.ts';
 import { liveRevision } from '../plan/state/index.ts';
@@ -89,8 +90,9 @@ async function runSteps(key: string, context: Context): Promise<Millis | null> {
   if (!(await prepareNamespace(kept, context))) return now + CLEANUP_RETRY_MS;
 
   // 4. Record the plan. A crash after this repeats an assignment, and never forgets a wave.
-  const recorded = await record(pinnable, planned, context).catch((error: unknown) => {
+  const recorded = await record(pinnable, planned, context).catch(async (error: unknown) => {
     limitSlots(pinnable.policy.metadata.uid, pinnable, planned, context);
+    await writeSets(pinnable, findShrunkSets(pinnable.situation, planned), context);
     throw error;
   });
   if (recorded === null || !lead.isLeading()) return null;

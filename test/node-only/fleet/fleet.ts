@@ -21,6 +21,7 @@ import {
   type SourceContent,
 } from '../../../lib/sources/content.ts';
 import { limitSlots } from '../../../operator/act/restart.ts';
+import { findShrunkSets } from '../../../operator/act/write-bounds.ts';
 import { describeNamespacePods } from '../../../operator/observe/pods/namespace-pods.ts';
 import {
   describeRevoked,
@@ -30,6 +31,7 @@ import { renewalFirst } from '../../../operator/observe/revisions/renewal-first.
 import { type Burst, burstOf } from '../../../operator/plan/holds/index.ts';
 import { plan } from '../../../operator/plan/steps/index.ts';
 import { createSlots } from '../../../operator/webhook/slots/slots.ts';
+import { writeSets } from './kubernetes.ts';
 import { isSameData } from './same-data.ts';
 import { App, aTemplate, Cluster, REFUSAL } from './settings.ts';
 import type { AppReload, PodFiles } from './sidecars.ts';
@@ -209,6 +211,7 @@ export class Fleet {
     if (this.cluster.refused.includes('status') && !isSameData(progress, before)) {
       this.failingSince ??= this.now;
       limitSlots('web', { situation, selected: pods }, planned, this);
+      writeSets(this, findShrunkSets(situation, planned));
       return { ...planned, news: [], restarts: null };
     }
     this.failingSince = null;

@@ -6,6 +6,7 @@
 
 import type { Pod } from '../../../lib/kube/pods.ts';
 import { type Template, templateName } from '../../../lib/kube/templates.ts';
+import type { Plan } from '../../../lib/model/situation.ts';
 import { isRevoked, pinnedName } from '../../../lib/sources/revisions.ts';
 import type { Fleet } from './fleet.ts';
 import { isAppReady, observeParts, runOtherPart } from './other-part.ts';
@@ -102,7 +103,7 @@ async function runDeployment(fleet: Fleet): Promise<void> {
  * Resizes a ReplicaSet, and clamps the size to the set's bound as our webhook would. The operator
  * passes `changes` to replace the bound in the same write, or `{}` to remove it.
  */
-export function writeSet(
+function writeSet(
   fleet: Fleet,
   name: string,
   requestedSize: number,
@@ -124,6 +125,12 @@ export function writeSet(
     }
     return { ...set, size, desired: wanted };
   });
+}
+
+/** The operator's writes of ReplicaSets. */
+export function writeSets(fleet: Fleet, sets: Plan['sets']): void {
+  for (const { template, bound, size } of fleet.cluster.refused.includes('sets') ? [] : sets)
+    writeSet(fleet, template, size, bound === null ? {} : { bound });
 }
 
 /**

@@ -43,7 +43,7 @@ import { fateOfDetached } from '../../../operator/plan/move/index.ts';
 import { isReleased } from '../../../operator/plan/releases/index.ts';
 import { plan } from '../../../operator/plan/steps/index.ts';
 import { type Driver, Fleet } from './fleet.ts';
-import { hasRoom, runControllers, runKubelet, writeSet } from './kubernetes.ts';
+import { hasRoom, runControllers, runKubelet, writeSets } from './kubernetes.ts';
 import { isSameData } from './same-data.ts';
 import { aPolicy, aWorkload, REFUSAL, type WorkloadKind, type Write } from './settings.ts';
 import { acknowledgedFiles, finishReloads, repeatProbes, swapFiles } from './sidecars.ts';
@@ -248,8 +248,7 @@ function act(
     sets.every(({ size }) => size >= 0),
     'the API server refuses negative replicas',
   );
-  for (const { template, bound, size } of fleet.cluster.refused.includes('sets') ? [] : sets)
-    writeSet(fleet, template, size, bound === null ? {} : { bound });
+  writeSets(fleet, sets);
   if (restarts !== null) writePods(fleet, restarts);
   if (!fleet.hasRestartOn) return [];
   const news = forSidecars.filter(
