@@ -231,6 +231,26 @@ test('an ack that does not match the current assignment is ignored and counted',
   await link.close();
 });
 
+test('a refusal that crosses the next assignment is recorded, and that assignment stays open', async () => {
+  const { link, join, counted } = await leading();
+  const sidecar = await join('1');
+  link.assign('1', anAssignment('r2', { conf: 'two' }), noBytes);
+  const first = await sidecar.assigned();
+  link.assign('1', anAssignment('r1', { conf: 'one' }), noBytes);
+  await sidecar.assigned();
+
+  const refusal = {
+    ...ackOf(first),
+    outcome: { kind: 'refused', message: 'no', agoMs: 0 },
+  } as const;
+  sidecar.say(refusal);
+  sidecar.say(refusal);
+  await until(() => counted.includes('ignored ack'));
+  assert.equal(link.report('1')?.refused?.revision, 'r2');
+  assert.equal(link.report('1')?.asked?.revision, 'r1');
+  await link.close();
+});
+
 test('the ack of an attempt that began before the pod connected is accepted without a new assignment', async () => {
   const { link, join, counted } = await leading();
   const assign: Assign = { type: 'assign', epoch: [2, 7], ...anAssignment('r1', { conf: 'one' }) };

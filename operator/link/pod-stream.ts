@@ -52,7 +52,7 @@ export type StreamEvents = {
   readonly hello: (hello: Hello) => void;
   /**
    * Called with the ack of the assignment in flight. Before the first assignment, it is called for
-   * the attempt that the hello named.
+   * the attempt that the hello named. It also gets a refusal that has crossed the next assignment.
    */
   readonly ack: (ack: Ack) => void;
   readonly serving: (serving: Serving) => void;
@@ -117,7 +117,7 @@ export function createSession(options: SessionOptions) {
   const { clock, counters } = options;
   const { send, end, hasEnded } = createChannel(options, handleFrame, handleEnd);
   let hellos = 0;
-  /** The attempt that the last hello reported as running. An earlier stream assigned it. */
+  /** An unanswered attempt: the one before `inFlight`, or the one that the last hello named. */
   let earlierAttempt: Hello['trying'] = null;
   let inFlight: SentAssignment | null = null;
   let cancelHello: Cancel | null = clock.after(HELLO_MS, () => end('no_hello'));
@@ -159,10 +159,11 @@ export function createSession(options: SessionOptions) {
 
   function handleAck(frame: Ack): void {
     const sent = inFlight;
-    // Nothing was assigned on this stream yet, and the ack is for an attempt from an earlier
-    // stream. The policy still needs that result.
+    // The policy needs the result of an earlier attempt if nothing was assigned since. It always
+    // needs a refusal: the app is then reloading its old files, which no later ack says.
     const isForEarlierAttempt = earlierAttempt && isSameTry(earlierAttempt, frame);
-    if (!sent && isForEarlierAttempt && !isEpochRefusal(frame)) {
+    const isNeeded = !sent || (frame.outcome.kind === 'refused' && !isSameTry(sent.assign, frame));
+    if (isNeeded && isForEarlierAttempt && !isEpochRefusal(frame)) {
       earlierAttempt = null;
       return options.ack(frame);
     }
@@ -224,6 +225,8 @@ export function createSession(options: SessionOptions) {
       if (hasEnded()) return false;
       const { revision, content, attempt, epoch, files } = assign;
       const list = options.listOf(files);
+      if (inFlight?.isAcked === false && !isSameTry(inFlight.assign, assign))
+        earlierAttempt = inFlight.assign;
       // The assignment is kept until the next one, without the bytes that it encloses.
       inFlight = {
         assign: { revision, content, attempt, epoch, files },

@@ -210,6 +210,13 @@ test('reassigning the stable revision that a pod already runs does not clear its
   );
 });
 
+test("a refusal outlasts the ack of the pod's old files, even after our clock was set back", () => {
+  const before = afterAssign(reportAfterHello({ running: runs(r1) }), assign(r2), NOW);
+  const refusing = afterAck(before, refusedAck(r2, r1.content), NOW - 60_000);
+  const report = afterAck(refusing, appliedAck(r1, 5_200, null), NOW - 59_800);
+  assert.equal(report.refused?.revision, 'r2', 'the app may still be reloading its old files');
+});
+
 test('the ack of a repeated assignment updates the report if the sidecar had to reload', () => {
   const before = reportAfterHello({ running: runs(r1, 60_000) });
   const report = afterAck(before, appliedAck(r1, 0), NOW + 100);

@@ -105,8 +105,8 @@ export function afterAssign(report: Report, assignment: Assign, now: number): Re
 }
 
 /**
- * The report after the ack of the assignment in flight. Returns the same object if the ack changes
- * nothing.
+ * The report after the ack of the assignment in flight, or a refusal of the one before. Returns the
+ * same object if the ack changes nothing.
  */
 export function afterAck(report: Report, ack: Ack, now: number): Report {
   const after = withOutcome(report, ack, now);
@@ -126,11 +126,13 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
       const refused = report.refused?.content === ack.content ? null : report.refused;
       // The ack repeats what the report has. Only a refusal of this same content is cleared.
       if (isSameRun(report.running, running)) return { ...report, asked: null, refused };
+      // The times of one run differ if our clock was set. Only a reload ends the refusal.
+      const hasReloaded = ack.firedAt !== null || report.running?.content !== ack.content;
       return {
         ...report,
         booted: report.booted || ack.firedAt !== null,
         asked: null,
-        refused: null,
+        refused: hasReloaded ? null : refused,
         running,
       };
     }
@@ -149,7 +151,7 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
             };
       return {
         ...report,
-        asked: null,
+        asked: report.asked && !isSameTry(report.asked, ack) ? report.asked : null,
         refused,
         running: runningAfterRefusal(report, ack.running, now),
       };
