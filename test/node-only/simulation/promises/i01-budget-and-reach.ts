@@ -110,6 +110,9 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
     const areReportsOverdue = at >= operator.since + Math.max(timeoutOf(policy), REPORT_MS);
     const down = live.filter(({ name, uid }) => {
       if (areReportsOverdue && !reports.has(uid)) return false;
+      // A sidecar may act on an assignment at any time after it was sent. So no wait is long enough
+      // for a silent pod, and it has failed by now.
+      if (at >= (reports.get(uid)?.asked?.at ?? Infinity) + timeoutOf(policy)) return false;
       const app = context.pods.get(name)?.app;
       return app?.loading?.wasServing === true && !isAnswering(app);
     });
