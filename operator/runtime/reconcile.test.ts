@@ -83,7 +83,8 @@ test('while the sources differ from stable, the status lists the keys of stable'
  * returns the minute at which the hold expires.
  */
 function aRelease(overrides: object = {}, kind = 'Deployment') {
-  const cluster = { now: NOW, refusesSets: false, refusesPods: false };
+  const cluster = { now: NOW, refusesSets: false, refusesPods: false, refusesStatus: false };
+  const setPatches: string[] = [];
   const strategy =
     kind === 'Deployment' ? { surge: 1, unavailable: 0 } : { surge: 0, unavailable: 1 };
   const [labels, owner] = [{ app: 'web' }, workloadId(kind, 'web')];
@@ -142,8 +143,10 @@ function aRelease(overrides: object = {}, kind = 'Deployment') {
     create: (path: string, body: never) =>
       path.endsWith('/eviction') ? remove() : create(path, body),
     patch: async (path: string, body: object) => {
-      if (cluster.refusesSets && path.includes('/replicasets/'))
+      const isSet = path.includes('/replicasets/');
+      if (isSet ? cluster.refusesSets : cluster.refusesStatus)
         throw new KubeError('no', { status: 403, reason: 'Forbidden' });
+      if (isSet) setPatches.push(JSON.stringify(body));
       return await patch(path, body, 'json');
     },
   });
@@ -155,7 +158,7 @@ function aRelease(overrides: object = {}, kind = 'Deployment') {
     return expiresAt && (expiresAt - NOW) / 60_000;
   };
   const { listFailing } = createSlots({ ...context.cache, now: context.now });
-  return { cluster, expiryAt, listFailing, pods, templates };
+  return { cluster, expiryAt, listFailing, pods, templates, setPatches };
 }
 
 test('only a reconcile whose writes succeed renews the hold of a moving rollout', async () => {
@@ -168,6 +171,20 @@ test('only a reconcile whose writes succeed renews the hold of a moving rollout'
   );
   cluster.refusesSets = false;
   assert.deepEqual([await expiryAt(4), listFailing()], [14, []]);
+});
+
+test('while the status cannot be written, a cap is lowered to the wave, but never raised', async () => {
+  const { cluster, expiryAt, templates, setPatches } = aRelease();
+  await expiryAt(0);
+  await expiryAt(0.5);
+  cluster.refusesStatus = true;
+  const capsWrittenOver = async (pods: number) => {
+    Object.assign(templates[1] ?? {}, { bound: { role: 'candidate', pods } });
+    setPatches.length = 0;
+    await assert.rejects(expiryAt(2), /no/);
+    return setPatches.join().match(/(?<="add",[^}]*)candidate\.\d+/g);
+  };
+  assert.deepEqual([await capsWrittenOver(0), await capsWrittenOver(4)], [null, ['candidate.1']]);
 });
 
 test('a hold is not renewed while our own deletes of pods are refused', async () => {
