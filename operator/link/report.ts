@@ -35,7 +35,7 @@ export type Report = {
   } | null;
   /** The assignment that was sent and has no ack yet. It outlives the stream. */
   readonly asked: (Try & { readonly at: number }) | null;
-  /** The last refusal, until another attempt succeeds. */
+  /** The last refusal, until the app has reloaded other files, or the refused ones. */
   readonly refused:
     | (Try & {
         readonly at: number;

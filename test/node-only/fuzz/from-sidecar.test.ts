@@ -133,13 +133,17 @@ test(`the operator survives ${FRAMES} fuzzed frames without leaking memory, and 
         assert.ok(Object.values(ENDINGS).some((ending) => ending.code === code));
         assert.match(says, /^[\x20-\x7e]{1,123}$/, 'a reason that fits into a close frame');
       }
-      // Until this stream sends an assignment, a hello may name an attempt from an earlier stream.
-      const tries = startsWithHello ? [sentAssign] : hellos.flatMap(({ trying }) => trying ?? []);
-      assert.ok(acks.length <= tries.length, 'an assignment is answered once');
-      for (const ack of acks) {
-        assert.ok(tries.some((it) => isSameTry(it, ack)));
-        if (startsWithHello)
-          assert.ok(ack.epoch[0] === 5 && ack.epoch[1] >= 1 && ack.epoch[1] <= 2);
+      const answers = acks.filter((ack) => startsWithHello && isSameTry(sentAssign, ack));
+      assert.ok(answers.length <= 1, 'an assignment is answered once');
+      for (const { epoch: at } of answers) assert.ok(at[0] === 5 && at[1] >= 1 && at[1] <= 2);
+      // A hello may name an attempt from an earlier stream. After an assignment, only its refusal
+      // counts.
+      const earlier = hellos.flatMap(({ trying }) => trying ?? []);
+      const lateAcks = acks.filter((ack) => !answers.includes(ack));
+      assert.ok(lateAcks.length <= earlier.length, 'an earlier attempt is answered once');
+      for (const ack of lateAcks) {
+        assert.ok(earlier.some((it) => isSameTry(it, ack)));
+        assert.ok(!startsWithHello || ack.outcome.kind === 'refused');
       }
       for (const words of [
         ...acks.map((ack) => (ack.outcome.kind === 'refused' ? ack.outcome.message : '')),
