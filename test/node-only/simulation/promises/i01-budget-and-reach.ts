@@ -108,11 +108,13 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
     // its Lease can start another on a pod that has not reported, and no operator can see that.
     const { at, reports } = operator.observed;
     const areReportsOverdue = at >= operator.since + Math.max(timeoutOf(policy), REPORT_MS);
-    const down = live.filter(({ name, uid }) => {
+    const down = live.filter((observedPod) => {
+      const { name, uid } = observedPod;
       if (areReportsOverdue && !reports.has(uid)) return false;
       // A sidecar may act on an assignment at any time after it was sent. So no wait is long enough
-      // for a silent pod, and it has failed by now.
-      if (at >= (reports.get(uid)?.asked?.at ?? Infinity) + timeoutOf(policy)) return false;
+      // for a silent pod, and only its readiness can show that it is down.
+      const hasTimedOut = at >= (reports.get(uid)?.asked?.at ?? Infinity) + timeoutOf(policy);
+      if (hasTimedOut && isAllReady(observedPod)) return false;
       const app = context.pods.get(name)?.app;
       return app?.loading?.wasServing === true && !isAnswering(app);
     });
