@@ -17,6 +17,8 @@ import type { Template } from '../../lib/kube/templates.ts';
 import type { Workload } from '../../lib/kube/workloads.ts';
 import type { Plan, SetChange, Situation } from '../../lib/model/situation.ts';
 import type { Observed } from '../observe/observe.ts';
+import { sizeSets } from '../plan/move/index.ts';
+import { viewOf } from '../plan/steps/index.ts';
 import type { ActContext } from './act-context.ts';
 
 /**
@@ -66,12 +68,14 @@ export async function writeSets(
 }
 
 /**
- * The changes that may be written although the plan was not recorded: those of each Deployment
- * whose recorded wave has shrunk. A cap counts pods, so after a scale-down it could cover them all.
+ * The changes that may be written although no plan can be recorded. A cap counts pods, so after a
+ * scale-down it could cover them all. If the recorded wave needs a lower cap, the Deployment's sets
+ * are sized for that wave.
  */
-export function findShrunkSets(situation: Situation, { progress, sets }: Plan): Plan['sets'] {
-  const recorded = situation.progress;
-  if (progress.rollout !== recorded?.rollout || progress.wave !== recorded.wave) return [];
+export function findShrunkSets(situation: Situation): Plan['sets'] {
+  const { progress, wasOff, isObserving } = situation;
+  if (progress === null || wasOff || isObserving) return [];
+  const sets = sizeSets(viewOf(situation, progress));
   const lowersCap = ({ owner, template, bound }: SetChange) => {
     const templates = situation.workloads.find(({ name }) => name === owner)?.templates;
     const cap = templates?.find(({ name }) => name === template)?.bound;

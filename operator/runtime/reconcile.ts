@@ -4,6 +4,7 @@
  */
 
 import { isGenerated, keepsLiveOut } from '../../lib/inject/claim.ts';
+import { isKube } from '../../lib/kube/errors.ts';
 import { hasLeftPods } from '../../lib/model/progress.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { earliest } from '../../lib/model/words.ts';
@@ -92,7 +93,9 @@ async function runSteps(key: string, context: Context): Promise<Millis | null> {
   // 4. Record the plan. A crash after this repeats an assignment, and never forgets a wave.
   const recorded = await record(pinnable, planned, context).catch(async (error: unknown) => {
     limitSlots(pinnable.policy.metadata.uid, pinnable, planned, context);
-    await writeSets(pinnable, findShrunkSets(pinnable.situation, planned), context);
+    // After a conflict, the observed wave may be outdated.
+    if (!isKube(error, 'Conflict'))
+      await writeSets(pinnable, findShrunkSets(pinnable.situation), context);
     throw error;
   });
   if (recorded === null || !lead.isLeading()) return null;

@@ -211,7 +211,7 @@ export class Fleet {
     if (this.cluster.refused.includes('status') && !isSameData(progress, before)) {
       this.failingSince ??= this.now;
       limitSlots('web', { situation, selected: pods }, planned, this);
-      writeSets(this, findShrunkSets(situation, planned));
+      writeSets(this, findShrunkSets(situation));
       return { ...planned, news: [], restarts: null };
     }
     this.failingSince = null;
