@@ -36,7 +36,7 @@ export async function act(
   if (mayChangeDriver && hasNewRevision) return null;
   const { uid } = policy.metadata;
   const { cache } = context;
-  context.slots.hold(uid, deferIfOutdated(observed, planned, context));
+  context.slots.hold(uid, adaptDeletions(observed, planned, context));
   // `restarts` is null only for a policy that observes. A policy with sidecars has it too.
   if (restarts === null) {
     markFinished(uid, new Set(), context);
@@ -60,16 +60,26 @@ export async function act(
 }
 
 /**
- * Allows no delete while the plan has counted on a pod that we have already deleted. The watch will
- * report that pod, and start the next reconcile.
+ * Adapts the controllers' deletes to our own. None is allowed while the plan has counted on a pod
+ * that we have already deleted. The watch will report that pod, and start the next reconcile.
+ *
+ * A controller may delete the pod that we are about to delete. If its request waited until the pod
+ * is gone, a StatefulSet's status would still count that pod. Without `rollingUpdate`, the pod would
+ * then return on the old template, and be replaced again.
  */
-function deferIfOutdated(
+function adaptDeletions(
   observed: Observed,
-  { deletions }: Plan,
+  { deletions, restarts }: Plan,
   context: Context,
 ): Plan['deletions'] {
-  if (deletions.size === 0 || findUnseenDeletes(observed, context).length === 0) return deletions;
-  return new Map([...deletions].map(([pod, it]) => [pod, it === 'allowed' ? 'deciding' : it]));
+  if (deletions.size === 0) return deletions;
+  if (findUnseenDeletes(observed, context).length > 0)
+    return new Map([...deletions].map(([pod, it]) => [pod, it === 'allowed' ? 'deciding' : it]));
+  const uids = new Set(restarts?.replace.flatMap(({ uid, way }) => (way === 'delete' ? uid : [])));
+  const adapted = new Map(deletions);
+  for (const { uid, name } of observed.selected)
+    if (uids.has(uid) && deletions.has(name)) adapted.set(name, 'allowed');
+  return adapted;
 }
 
 /** The workloads that may not delete a pod, although our own delete of that pod was refused. */

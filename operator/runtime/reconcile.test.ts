@@ -196,6 +196,17 @@ test('a hold is not renewed while our own deletes of pods are refused', async ()
   assert.equal(await expiryAt(4), 14);
 });
 
+test('a controller may delete the pod that we are deleting, and no other', async () => {
+  const answers = new Set<string>();
+  const hold = (_: string, decisions: Map<string, string>) =>
+    answers.add([...decisions.values()].toSorted().join());
+  const { expiryAt } = aRelease({ slots: { offer() {}, hold } }, 'DaemonSet');
+  await expiryAt(0);
+  await expiryAt(1);
+  assert.ok(answers.has('allowed,refused'), [...answers].join(' '));
+  assert.ok(!answers.has('allowed,allowed'));
+});
+
 test('a controller may delete no pod until the watch shows our own delete', async () => {
   let decisions = new Map<string, string>();
   const hold = (_: string, latest: typeof decisions) => (decisions = latest);

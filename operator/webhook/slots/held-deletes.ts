@@ -6,7 +6,7 @@
  */
 
 import type { Deletion } from '../../../lib/model/situation.ts';
-import { awaitWatches, Waiters } from './waiters.ts';
+import { WATCH_LAG_MS, Waiters } from './waiters.ts';
 
 class PolicyDeletes {
   /** The decisions of the last reconcile, by pod name. */
@@ -86,7 +86,9 @@ export function createHeldDeletes(options: HeldDeletesOptions) {
   };
 
   async function awaitDecision(uid: string, state: PolicyDeletes, pod: string): Promise<void> {
-    await awaitWatches();
+    const isAllowed = () => state.decisions.get(pod) === 'allowed';
+    await state.waiters.until(isAllowed, WATCH_LAG_MS);
+    if (isAllowed()) return;
     state.askedAt ??= now();
     requestReconcile(uid);
     const isDecided = () => (state.decisions.get(pod) ?? 'deciding') !== 'deciding';

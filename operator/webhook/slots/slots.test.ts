@@ -180,6 +180,18 @@ test('a delete is refused while the reconcile is late, but not for ever', async 
   assert.equal(await slots.keeps('web', 'web-0', true), 'undecided');
 });
 
+test('a waiting delete passes at once when it is allowed, although its pod is gone a moment later', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const slots = createSlots({ now: () => 0 });
+  slots.hold('web', new Map([['web-0', 'refused']]));
+  let isKept: unknown;
+  void slots.keeps('web', 'web-0').then((answer) => (isKept = answer));
+  slots.hold('web', new Map([['web-0', 'allowed']]));
+  await setImmediate();
+  slots.hold('web', new Map());
+  assert.equal(isKept, false);
+});
+
 test('a pod that a quota refused leaves its slot to the next pod', async () => {
   const { clock, slots, take } = aLedger();
   const offer = { stable, candidate, freeSlots: 1, known: null, templates: new Map() };

@@ -4,7 +4,7 @@
  * A controller can act on a change before our watches have it. They almost always have it after
  * this time.
  */
-const WATCH_LAG_MS = 250;
+export const WATCH_LAG_MS = 250;
 
 export function awaitWatches(): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, WATCH_LAG_MS));
