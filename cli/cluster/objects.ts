@@ -273,12 +273,13 @@ export function warnOfUnconfirmed(policy: ReloadPolicy): readonly string[] {
 
 /**
  * A warning such as `3 told, 0 proved: set handle.verify`: three apps were told to reload, and
- * nothing checked that they did. Null if edits are checked, or if no pod is unconfirmed.
+ * nothing checked that they did. An app that started with the files was not told. Null if edits are
+ * checked, or if no pod is unconfirmed.
  */
 export function describeUnproved(policy: ReloadPolicy): string | null {
   const { applied = 0, confirmed = 0 } = policy.status?.pods ?? {};
   if (confirmsEdits(policy.spec.handle) || applied <= confirmed) return null;
-  return `${applied} told, ${confirmed} proved: ${adviseVerify(policy)}`;
+  return `${applied - confirmed} told, 0 proved: ${adviseVerify(policy)}`;
 }
 
 /** The operator would overwrite an edit of a generated policy. */

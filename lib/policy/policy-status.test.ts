@@ -68,6 +68,22 @@ test('10,000 pods that all refuse and 17 gates that all fail make a status under
   assert.deepEqual(progressOf(fullest), progress);
 });
 
+for (const [proof, ready, confirmed, why] of [
+  ['Confirmed', true, 1, 'verify has passed'],
+  ['Delivered', true, 0, 'its app was only told'],
+  ['Booted', true, 1, 'it started with the files'],
+  ['Adopted', true, 1, 'it had the files from its start'],
+  ['Booted', false, 0, 'it is not Ready on them'],
+] as const)
+  test(`a pod with a sidecar is ${confirmed ? '' : 'not '}confirmed if ${why}`, () => {
+    const progress = { ...INITIAL_PROGRESS, stable: 'r1' };
+    const running = { revision: 'r1', at: 0, proof };
+    const pod = { ...aRefusingPod('web-0', 'r1'), refused: null, asked: null, ready, running };
+    const assignments = [{ uid: pod.uid, revision: 'r1', attempt: '0.1' }];
+    const { pods } = buildStatus({ ...EMPTY_FACTS, progress, pods: [pod], assignments }, undefined);
+    assert.deepEqual([pods?.applied, pods?.confirmed], [1, confirmed]);
+  });
+
 test('a status from before `memory` existed keeps stable, candidate, rollout, quarantine and undo', () => {
   const { memory: _, ...old } = fullStatus();
   const read = progressOf(ReloadPolicyStatus.parse({ ...old, epoch: 3, forgiven: 1, heard: [] }));

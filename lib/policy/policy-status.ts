@@ -224,7 +224,8 @@ function countAssignedPod(
   // A pod with a sidecar reports its revision. `asked` is an attempt that it has not answered yet.
   if (asked !== null || running?.revision !== wanted) return;
   counts.applied += 1;
-  if (running.proof === 'Confirmed') counts.confirmed += 1;
+  const hasStartedWithIt = running.proof === 'Booted' || running.proof === 'Adopted';
+  if (running.proof === 'Confirmed' || (hasStartedWithIt && ready)) counts.confirmed += 1;
 }
 
 /**

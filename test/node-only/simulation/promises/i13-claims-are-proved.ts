@@ -1,7 +1,7 @@
 import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
 import { policyIn } from '../api.ts';
 import type { Operator } from '../operator.ts';
-import { isLive, isRollingBack } from './facts.ts';
+import { isAllReady, isLive, isRollingBack } from './facts.ts';
 import type { Hooks } from './hooks.ts';
 import type { Judge } from './judge.ts';
 
@@ -70,19 +70,17 @@ export function claimsAreProved({
   ): void {
     const content = contentOf(candidateRevision ?? stableRevision);
     if (pods === undefined || content === null) return;
-    const countReporting = (proof: string) =>
-      observed.pods.filter(({ uid }) => reportedContent.has(`${uid} ${content}${proof}`)).length;
+    const reporting = observed.pods.filter(({ uid }) =>
+      reportedContent.has(`${uid} ${content}`),
+    ).length;
     const claim = 'status claims no more than acks prove (I13)';
-    check(
-      claim,
-      pods.applied <= countReporting(''),
-      () => `${pods.applied} applied, ${countReporting('')} said so`,
-    );
-    check(
-      claim,
-      pods.confirmed <= countReporting(' Confirmed'),
-      () => `${pods.confirmed} confirmed, ${countReporting(' Confirmed')} said so`,
-    );
+    check(claim, pods.applied <= reporting, () => `${pods.applied} applied, ${reporting} said so`);
+    const proved = observed.pods.filter((pod) => {
+      const hasReported = (proof: string) => reportedContent.has(`${pod.uid} ${content} ${proof}`);
+      const hasStartedWithIt = hasReported('Booted') || hasReported('Adopted');
+      return hasReported('Confirmed') || (hasStartedWithIt && isAllReady(pod));
+    }).length;
+    check(claim, pods.confirmed <= proved, () => `${pods.confirmed} confirmed, ${proved} said so`);
   }
 
   /** As far as this leader can know: a pod that has not reported may run anything. */
