@@ -69,6 +69,10 @@ function writeCache(script: Script): void {
   }
 }
 
+// After a few requests, V8 would optimize undici's HTTP parser, which costs a tenth of a command's
+// CPU time. This comes before the script, because V8 accepts cached code only under the same flags.
+process.getBuiltinModule('node:v8').setFlagsFromString('--wasm-tiering-budget=2000000000');
+
 const args = process.argv.slice(2);
 const cachedData = readCache();
 const script = new Script(SOURCE, {
