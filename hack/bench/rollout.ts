@@ -48,7 +48,7 @@ export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
     median(each).toFixed(1),
     Math.max(...each).toFixed(1),
   ]);
-  const description = `On one node, ${ROUNDS} rounds, the two in turn. Seconds from kubectl apply until the rollout has succeeded.`;
+  const description = `On one node, ${ROUNDS} rounds, the two in turn. Seconds from kubectl apply until all pods have the edit.`;
   const columns = ['handle', 'median s', 'longest s'];
   return {
     tables: [{ title: `A rollout to ${PODS} pods in one wave`, description, columns, rows }],
@@ -56,16 +56,23 @@ export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
   };
 }
 
-/** Edits the config, and returns the seconds until the rollout has succeeded. */
+/**
+ * Edits the config, and returns the seconds until all pods have the edit. The bake does not count:
+ * after a reload it waits for the fixture's patient probe.
+ */
 async function rollOut(fleet: StartingFleet, version: string): Promise<number> {
   const { rollout = 0 } = fleet.status();
   const start = performance.now();
   await fleet.edit(version);
+  const hasEnded = () => fleet.status().outcome !== undefined;
   await waitUntil(
     `${fleet.namespace} has the edit`,
-    () => fleet.status().rollout === rollout + 1 && fleet.status().outcome !== undefined,
+    () =>
+      fleet.status().rollout === rollout + 1 &&
+      (fleet.status().bakeStartTime !== undefined || hasEnded()),
   );
   const seconds = (performance.now() - start) / 1000;
+  await waitUntil(`the rollout in ${fleet.namespace} has ended`, hasEnded);
   const { outcome, message } = fleet.status();
   if (outcome !== 'Succeeded')
     throw new Error(`the rollout in ${fleet.namespace} ended ${outcome}: ${message}`);
