@@ -43,7 +43,7 @@ const SMALL: PodCase = {
     },
   },
 };
-/** The pod has 3,000 variables. The API server itself is slow with it. */
+/** The pod has 900 variables, and is close to the largest spec that gets a sidecar. */
 const LARGE: PodCase = { name: 'large', creates: Math.ceil(CREATES / 10), pod: largePod() };
 
 /** Measures how long the API server waits for the webhook when it creates a pod. */
@@ -128,7 +128,7 @@ function findings(all: readonly Round[], spans: readonly Span[]): Findings {
       PROMISED_MS,
     ];
   });
-  const description = `Dry-run creates, one after another; a row for each round. A small pod has one volume, a large one 15 containers, 40 volumes and 3,000 variables. The times are from the API server's own spans: from the review that it sends to the answer that it has read. Promised: an answer within ${PROMISED_MS} ms (p99).`;
+  const description = `Dry-run creates, one after another; a row for each round. A small pod has one volume, a large one 15 containers, 40 volumes and 900 variables. The times are from the API server's own spans: from the review that it sends to the answer that it has read. Promised: an answer within ${PROMISED_MS} ms (p99).`;
   return {
     tables: [
       {
@@ -188,7 +188,7 @@ function largePod(): PodManifest {
     name: `app-${i}`,
     image:
       'registry.example.com/shop/app@sha256:0f8fad5bd9cb469fa16570867728950e0f8fad5bd9cb469fa16570867728950e',
-    env: Array.from({ length: 200 }, (_, e) => ({
+    env: Array.from({ length: 60 }, (_, e) => ({
       name: `VARIABLE_${e}`,
       valueFrom: { configMapKeyRef: { name: `other-${e}`, key: `key-${e}` } },
     })),
