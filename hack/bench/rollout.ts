@@ -58,7 +58,7 @@ export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
 
 /**
  * Edits the config, and returns the seconds until all pods have the edit. The bake does not count:
- * after a reload it waits for the fixture's patient probe.
+ * without `verify`, it waits for the handle's timeout and for the probe.
  */
 async function rollOut(fleet: StartingFleet, version: string): Promise<number> {
   const { rollout = 0 } = fleet.status();
