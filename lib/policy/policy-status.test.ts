@@ -79,7 +79,7 @@ for (const [proof, ready, confirmed, why] of [
     const progress = { ...INITIAL_PROGRESS, stable: 'r1' };
     const running = { revision: 'r1', at: 0, proof };
     const pod = { ...aRefusingPod('web-0', 'r1'), refused: null, asked: null, ready, running };
-    const assignments = [{ uid: pod.uid, revision: 'r1', attempt: '0.1' }];
+    const assignments = [{ pod: pod.name, uid: pod.uid, revision: 'r1', attempt: '0.1' }];
     const { pods } = buildStatus({ ...EMPTY_FACTS, progress, pods: [pod], assignments }, undefined);
     assert.deepEqual([pods?.applied, pods?.confirmed], [1, confirmed]);
   });
