@@ -29,6 +29,10 @@ if (major < OLDEST_NODE.major || (major === OLDEST_NODE.major && minor < OLDEST_
 }
 
 async function run(): Promise<void> {
+  // A command parses few objects, so compiling a parser for each schema costs more than it saves.
+  // The setting applies only to schemas that are created after it.
+  const { config } = await import('zod');
+  config({ jitless: true });
   // The program is loaded after the version check. On an older Node, its imports fail with a stack
   // trace.
   const { completeForKubectl, createProgram } = await import('./program.ts');

@@ -275,14 +275,13 @@ const IPV6_METADATA_SERVICES = [
  * (`::ffff:127.0.0.1`, which BlockList handles), compatible (`::127.0.0.1`) and translated
  * (`64:ff9b::127.0.0.1`).
  */
-const isBlocked = createNetworkCheck([
-  ...LOCAL_NETWORKS,
-  ...METADATA_SERVICES,
-  ...IPV6_METADATA_SERVICES,
-]);
+const BLOCKED = [...LOCAL_NETWORKS, ...METADATA_SERVICES, ...IPV6_METADATA_SERVICES];
+/** This check is built at its first use, because most commands of the plugin never need it. */
+let isBlocked: ((address: string) => boolean) | undefined;
 
 /** Whether an IP address is outside the blocked ranges. */
 export function isAllowedAddress(address: string): boolean {
+  isBlocked ??= createNetworkCheck(BLOCKED);
   return !isBlocked(address);
 }
 
@@ -338,9 +337,9 @@ function neverAsked(host: string, address: string): NodeJS.ErrnoException {
 
 /** Says why `host` is refused. The address that it resolves to is not revealed. */
 export function sayRefusedAddress(host: string, address: string): string {
-  return isBlocked(address)
-    ? `${host} is a loopback, link-local, unspecified or cloud metadata address`
-    : sayNotListed(host);
+  return isAllowedAddress(address)
+    ? sayNotListed(host)
+    : `${host} is a loopback, link-local, unspecified or cloud metadata address`;
 }
 
 export function sayNotListed(host: string): string {
