@@ -58,10 +58,10 @@ function describeWrongStatus({ status, body }: Answered, { quote }: JudgeOptions
 
 /**
  * RE2's time is the expression's size times the text's length. `(a[ab]{900}c|b[ab]{900}c)` takes
- * seconds for 64 KiB. This many steps take 0.05 s. A usual expression, such as `^(ok|warm)$` with
- * size 13, can search the largest body.
+ * seconds for 64 KiB. This many steps take 0.1 to 0.2 s. An expression of size 64, such as the line
+ * of a metric, can search the largest body. So a page that grows does not fail a usual check.
  */
-const MAX_MATCH_STEPS = 1_000_000;
+const MAX_MATCH_STEPS = 64 * 65_536;
 
 type Compiled = { programSize(): number; matcher(text: string): { find(): boolean } };
 

@@ -478,10 +478,10 @@ const matchCases: readonly [expression: string, body: string, expected: string, 
   ['state: ok', 'a\nstate: ok\nb', 'matches', 'an unanchored expression matches anywhere'],
   ['^ok$', 'nok', 'differs', 'an anchored expression does not match a substring'],
   [
-    'config_ok 1',
+    '(?m)^alertmanager_config_last_reload_successful 1$',
     'x'.repeat(65_536),
     'differs',
-    'a simple expression runs on the largest possible body',
+    'the line of a metric is searched in the largest possible body',
   ],
   [
     '(a+)+$',
