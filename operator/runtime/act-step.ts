@@ -64,8 +64,8 @@ export async function act(
  * that we have already deleted. The watch will report that pod, and start the next reconcile.
  *
  * A controller may delete the pod that we are about to delete. If its request waited until the pod
- * is gone, a StatefulSet's status would still count that pod. Without `rollingUpdate`, the pod would
- * then return on the old template, and be replaced again.
+ * is gone, a StatefulSet's status would still count that pod. Without `rollingUpdate`, the pod
+ * would then return on the old template, and be replaced again.
  */
 function adaptDeletions(
   observed: Observed,
