@@ -972,7 +972,7 @@ spec:
                         - rule: "!has(self.samples) || (self.server != 'RayServe' && (!has(self.steps) || has(self.steps.infer)))"
                           message: handle.model.samples is not supported for RayServe, and requires steps.infer when server is HTTP
                     verify:
-                      description: How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed, and kubectl reload wait exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The exec, model and restart handles need no verify.
+                      description: How to confirm that the app is running the revision. If omitted, reloaded pods report Delivered instead of Confirmed, and kubectl reload wait then exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The exec, model and restart handles need no verify.
                       type: object
                       properties:
                         workers:
@@ -3130,6 +3130,11 @@ spec:
                       minimum: 0
                     confirmed:
                       description: The number of pods that are confirmed to be running their assigned revision, because handle.verify or the command of handle.exec passed, or they started with it and became Ready.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    told:
+                      description: The number of pods whose app was told to reload, with nothing that confirms it.
                       type: integer
                       format: int64
                       minimum: 0

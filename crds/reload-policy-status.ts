@@ -47,6 +47,9 @@ const PodCounts = z.object({
   confirmed: count().describe(
     'The number of pods that are confirmed to be running their assigned revision, because handle.verify or the command of handle.exec passed, or they started with it and became Ready.',
   ),
+  told: count()
+    .optional()
+    .describe('The number of pods whose app was told to reload, with nothing that confirms it.'),
   unknown: count()
     .optional()
     .describe(

@@ -277,9 +277,10 @@ export function warnOfUnconfirmed(policy: ReloadPolicy): readonly string[] {
  * checked, or if no pod is unconfirmed.
  */
 export function describeUnproved(policy: ReloadPolicy): string | null {
-  const { applied = 0, confirmed = 0 } = policy.status?.pods ?? {};
-  if (confirmsEdits(policy.spec.handle) || applied <= confirmed) return null;
-  return `${applied - confirmed} told, 0 proved: ${adviseVerify(policy)}`;
+  // An older operator does not write `told`.
+  const { applied = 0, confirmed = 0, told = applied - confirmed } = policy.status?.pods ?? {};
+  if (confirmsEdits(policy.spec.handle) || told <= 0) return null;
+  return `${told} told, 0 proved: ${adviseVerify(policy)}`;
 }
 
 /** The operator would overwrite an edit of a generated policy. */

@@ -9,6 +9,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { aPolicy, CANDIDATE, counts, healthy, remembering, STABLE } from '../testing/objects.ts';
 import type { Cluster } from './cluster.ts';
+import { describeUnproved } from './objects.ts';
 import { judgeProgress, readSourceVersions } from './progress.ts';
 
 /** The resourceVersion of each source in the cluster. */
@@ -121,6 +122,11 @@ for (const [status, versions, kind, why] of [
 
 /** Three pods have the new files, but no app has confirmed that it reloaded them. */
 const applied = { ...counts, applied: 3, confirmed: 0 };
+
+test('a pod that is still starting with the files was not told', () => {
+  const pods = { ...counts, applied: 3, confirmed: 2, told: 0 };
+  assert.equal(describeUnproved(aPolicy({ ...healthy, pods })), null);
+});
 
 test('apps with unconfirmed reloads are counted, whatever the gates', () => {
   const ready = {

@@ -166,7 +166,7 @@ export const Handle = ruled(
     ),
     ...fieldsOfKinds(HANDLES),
     verify: Verify.optional().describe(
-      'How to confirm that the app is running the revision. If omitted, pods report Delivered instead of Confirmed, and kubectl reload wait exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The exec, model and restart handles need no verify.',
+      'How to confirm that the app is running the revision. If omitted, reloaded pods report Delivered instead of Confirmed, and kubectl reload wait then exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The exec, model and restart handles need no verify.',
     ),
     timeout: durationField('timeout', { from: '1s', upTo: '10m' })
       .default('20s')

@@ -68,12 +68,12 @@ test('10,000 pods that all refuse and 17 gates that all fail make a status under
   assert.deepEqual(progressOf(fullest), progress);
 });
 
-for (const [proof, ready, confirmed, why] of [
-  ['Confirmed', true, 1, 'verify has passed'],
-  ['Delivered', true, 0, 'its app was only told'],
-  ['Booted', true, 1, 'it started with the files'],
-  ['Adopted', true, 1, 'it had the files from its start'],
-  ['Booted', false, 0, 'it is not Ready on them'],
+for (const [proof, ready, confirmed, told, why] of [
+  ['Confirmed', true, 1, 0, 'verify has passed'],
+  ['Delivered', true, 0, 1, 'its app was only told'],
+  ['Booted', true, 1, 0, 'it started with the files'],
+  ['Adopted', true, 1, 0, 'it had the files from its start'],
+  ['Booted', false, 0, 0, 'it is not Ready on them'],
 ] as const)
   test(`a pod with a sidecar is ${confirmed ? '' : 'not '}confirmed if ${why}`, () => {
     const progress = { ...INITIAL_PROGRESS, stable: 'r1' };
@@ -81,7 +81,7 @@ for (const [proof, ready, confirmed, why] of [
     const pod = { ...aRefusingPod('web-0', 'r1'), refused: null, asked: null, ready, running };
     const assignments = [{ pod: pod.name, uid: pod.uid, revision: 'r1', attempt: '0.1' }];
     const { pods } = buildStatus({ ...EMPTY_FACTS, progress, pods: [pod], assignments }, undefined);
-    assert.deepEqual([pods?.applied, pods?.confirmed], [1, confirmed]);
+    assert.deepEqual([pods?.applied, pods?.confirmed, pods?.told], [1, confirmed, told]);
   });
 
 test('a status from before `memory` existed keeps stable, candidate, rollout, quarantine and undo', () => {

@@ -182,11 +182,13 @@ function countPods({
   const assigned = new Set(
     assignments.filter(({ revision }) => revision === wanted).map(({ uid }) => uid),
   );
-  const zeroCounts = { managed: 0, connected: 0, applied: 0, confirmed: 0, unknown: 0, refused: 0 };
+  const outcomes = { applied: 0, confirmed: 0, told: 0, unknown: 0, refused: 0 };
   const judged = { protected: publicStatus.protectedCount, failing: publicStatus.failing.length };
   const counts = {
-    ...zeroCounts,
+    ...outcomes,
     ...judged,
+    managed: 0,
+    connected: 0,
     total: pods.length + departing,
     ready: departing,
     assigned: assigned.size,
@@ -206,7 +208,7 @@ function countPods({
 
 /** Adds a pod to which `wanted` is assigned to the counts, in place. */
 function countAssignedPod(
-  counts: Record<'refused' | 'unknown' | 'applied' | 'confirmed', number>,
+  counts: Record<'refused' | 'unknown' | 'applied' | 'confirmed' | 'told', number>,
   { managed, ready, running, asked, refused, pin }: TargetPod,
   wanted: string | null,
 ): void {
@@ -224,8 +226,8 @@ function countAssignedPod(
   // A pod with a sidecar reports its revision. `asked` is an attempt that it has not answered yet.
   if (asked !== null || running?.revision !== wanted) return;
   counts.applied += 1;
-  const hasStartedWithIt = running.proof === 'Booted' || running.proof === 'Adopted';
-  if (running.proof === 'Confirmed' || (hasStartedWithIt && ready)) counts.confirmed += 1;
+  if (running.proof === 'Delivered') counts.told += 1;
+  else if (running.proof === 'Confirmed' || ready) counts.confirmed += 1;
 }
 
 /**
