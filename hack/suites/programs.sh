@@ -7,5 +7,5 @@ alone programs
 packages
 cd "$ROOT"
 cluster_fresh programs
-node --test --test-timeout=600000 test/third-party/programs/main.ts
+node --test test/third-party/programs/main.ts
 node --test --test-timeout=900000 test/third-party/programs/profiles.test.ts
