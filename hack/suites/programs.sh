@@ -7,5 +7,7 @@ alone programs
 packages
 cd "$ROOT"
 cluster_fresh programs
-node --test test/third-party/programs/main.ts
-node --test --test-timeout=900000 test/third-party/programs/profiles.test.ts
+failed=0
+node --test test/third-party/programs/main.ts || failed=1
+node --test --test-timeout=900000 test/third-party/programs/profiles.test.ts || failed=1
+exit $failed
