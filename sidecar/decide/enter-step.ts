@@ -117,7 +117,8 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
       const { onDisk, before, resumed, since } = currentTry;
       // `fire` and `verify` share one timeout. It starts again if the sidecar restarts.
       const usedMs = resumed ? 0 : now - since;
-      return { kind: 'verify', assign, onDisk, before, timeoutMs: timeoutMs - usedMs, resumed };
+      const times = { timeoutMs: timeoutMs - usedMs, usedMs };
+      return { kind: 'verify', assign, onDisk, before, ...times, resumed };
     }
     case 'back':
     case 'leave':
@@ -151,7 +152,8 @@ function workToGoBack(
       const { since, timesOutAt = 0 } = currentTry;
       const endsAt = Math.max(since + ROLLBACK_TIMEOUT_MS, timesOutAt);
       const timeoutMs = Math.min(ROLLBACK_TIMEOUT_MS, endsAt - now);
-      return { kind: 'verify', ...target, before: currentTry.before, timeoutMs, resumed: false };
+      const times = { timeoutMs, usedMs: ROLLBACK_TIMEOUT_MS - timeoutMs };
+      return { kind: 'verify', ...target, before: currentTry.before, ...times, resumed: false };
     }
   }
 }

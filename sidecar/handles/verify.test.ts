@@ -13,14 +13,14 @@ import { verify } from './verify.ts';
 
 /**
  * The app answers only the first poll. `first` and `second` are the times of the polls in ms,
- * within a timeout of 5 s.
+ * within the last 5 s of a timeout of 6 s.
  */
 for (const [title, first, second, message] of [
   [
     'is reported with its previous answer if the last poll had almost no time',
     4500,
     4900,
-    'answered "r1" for 5s, not "r2"',
+    'answered "r1" for 6s, not "r2"',
   ],
   [
     'that hangs for a long time is reported as not answering',
@@ -75,6 +75,7 @@ function verifyAt(port: number, [first, second]: readonly [number, number], betw
     onDisk: { revision: 'r2' },
     before: null,
     timeoutMs: 5000,
+    usedMs: 1000,
   };
   return verify(work as never, context as never);
 }

@@ -95,11 +95,12 @@ async function checkOnce(
   tookMs: number,
   context: HandleContext,
 ): Promise<CheckResult> {
-  const { before, onDisk, assign, timeoutMs } = work;
+  const { before, onDisk, assign, timeoutMs, usedMs } = work;
   if (method.kind === 'workers') {
     if (before === null)
       return { kind: 'never', message: 'its workers before the reload are not known' };
-    return checkWorkers(before, runnerFor(assign.handle).name(assign.handle), tookMs, context.proc);
+    const reloadName = runnerFor(assign.handle).name(assign.handle);
+    return checkWorkers(before, reloadName, usedMs + tookMs, context.proc);
   }
   // The app must answer with the revision's name, or with the value of a key. If `equals` is null,
   // any successful answer counts.
@@ -114,7 +115,7 @@ async function checkOnce(
       message: 'the files it booted on have no name that it could answer with',
     };
   // Near the deadline this may be the last answer, so its message shows the full timeout.
-  const reportedMs = isNearDeadline(work, tookMs) ? timeoutMs : tookMs;
+  const reportedMs = usedMs + (isNearDeadline(work, tookMs) ? timeoutMs : tookMs);
   return checkOverHttp(method, expected, reportedMs, {
     ...context,
     timeoutMs: Math.max(MAX_PAUSE_MS, timeoutMs - tookMs),

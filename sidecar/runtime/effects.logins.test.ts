@@ -104,7 +104,7 @@ async function anApp(t: TestContext, type: 'Bearer' | 'OAuth2', token: string, t
     if (precheck.kind === 'failed') return precheck.login ? 'held before the reload' : 'refused';
     const oldToken = accepted;
     accepted = newToken;
-    const result = await run({ ...step, kind: 'verify', before: null, resumed: false });
+    const result = await run({ ...step, kind: 'verify', before: null, resumed: false, usedMs: 0 });
     if (result.kind !== 'failed') return 'confirmed';
     accepted = oldToken;
     return result.login ? 'held after the reload' : 'refused';

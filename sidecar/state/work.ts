@@ -74,6 +74,8 @@ type Verify = AppWork &
     readonly kind: 'verify';
     /** The sidecar has restarted, so it first checks that the files are in place. */
     readonly resumed: boolean;
+    /** The part of the timeout that `fire` has used. `timeoutMs` is the rest. */
+    readonly usedMs: number;
   };
 
 /** The fields of all work that involves the app. */

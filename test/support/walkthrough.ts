@@ -97,7 +97,7 @@ function masked(text: string): string {
     .replaceAll(/\b([a-z][a-z0-9-]*?)-[0-9a-f]{6,10}-[0-9a-z]{5}\b/g, '<pod of $1>')
     .replaceAll(/\b(master|workers?) [0-9]+(, [0-9]+)*/g, '$1 <pid>')
     .replaceAll(/\b\d{4}-\d\d-\d\dT[0-9:.]+Z/g, '<time>')
-    .replaceAll(/\b([0-9]+(\.[0-9]+)?[smhd])+\b/g, '<time>')
+    .replaceAll(/\b([0-9]+[smhd])+\b/g, '<time>')
     .replaceAll(/[ \t]+/g, ' ')
     .replaceAll(/ $/gm, '')
     .trimEnd();
