@@ -38,11 +38,13 @@ clusters:
 users:
   - { name: me, user: { token: t } }
   - { name: missing, user: { exec: { command: nope-login } } }
+  - { name: locked, user: { exec: { command: ${KUBECONFIG} } } }
   - { name: failing, user: { exec: { command: sh, args: [-c, "echo expired >&2; exit 1"] } } }
 contexts:
   - { name: bad-token, context: { cluster: good, user: me } }
   - { name: wrong-ca, context: { cluster: other, user: me } }
   - { name: missing-login, context: { cluster: good, user: missing } }
+  - { name: locked-login, context: { cluster: good, user: locked } }
   - { name: failing-login, context: { cluster: good, user: failing } }
   - { name: dead-proxy, context: { cluster: proxied, user: me } }
   - { name: wrong-server, context: { cluster: away, user: me } }
@@ -52,7 +54,8 @@ contexts:
 const ERRORS = {
   'bad-token': /^the API server does not accept your login: log in again.*\n$/,
   'wrong-ca': /^(?!.*Node).*check certificate-authority-data in the kubeconfig\n$/,
-  'missing-login': /^the kubeconfig's login program nope-login was not found: .*\n$/,
+  'missing-login': /^the kubeconfig's login program nope-login is missing or cannot be run: .*\n$/,
+  'locked-login': /^the kubeconfig's login program \S+ is missing or cannot be run: .*\n$/,
   'failing-login': /^the credentials cannot be read: expired\n$/,
   'dead-proxy': /^the connection through the proxy-url 127.0.0.1:1 failed: connect ECONNREFUSED/,
 };
@@ -72,6 +75,7 @@ for (const [command, context] of [
   ['doctor', 'wrong-ca'],
   ['wait web', 'wrong-ca'],
   ['wait web', 'missing-login'],
+  ['get', 'locked-login'],
   ['wait --release web', 'failing-login'],
   ['dashboard', 'bad-token'],
 ] as const)

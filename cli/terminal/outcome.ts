@@ -79,10 +79,10 @@ function describeKubeconfigMistake({ reason, cause }: KubeError): string | null 
   if (UNKNOWN_CA.has(reason))
     return `the API server's certificate is not signed by the kubeconfig's CA (${sayNetworkError(cause)}): check certificate-authority-data in the kubeconfig`;
   if (!(cause instanceof AccessError) || cause.part !== 'credentials') return null;
-  const { code, syscall, path } = cause.cause as NodeJS.ErrnoException;
-  const isProgramMissing = code === 'ENOENT' && syscall?.startsWith('spawn');
-  return isProgramMissing
-    ? `the kubeconfig's login program ${path} was not found: install it, or correct exec.command`
+  const { syscall, path } = cause.cause as NodeJS.ErrnoException;
+  // The code cannot tell the two apart: one unreadable folder on the PATH turns ENOENT into EACCES.
+  return syscall?.startsWith('spawn')
+    ? `the kubeconfig's login program ${path} is missing or cannot be run: install it, or correct exec.command`
     : `the credentials cannot be read: ${cause.message.trim()}`;
 }
 
