@@ -36,6 +36,9 @@ else
 fi
 start_tier $stories
 finish_tier units || failed=1
-tiers local_api fuzz
+# The tests of the API leave a core free.
+start_tier fuzz
+tiers local_api
+finish_tier fuzz || failed=1
 finish_tier $stories || failed=1
 exit $failed
