@@ -133,8 +133,9 @@ story(
     const lastGood = (await fleet.serving())[broken];
     // The crashing pod uses up one of the unavailable slots.
     await fleet.patch({ maxUnavailable: 2 });
-    // The kubelet starts it at once, then after 10 s, then after 20 s.
-    for (const restarts of [0, 1, 2]) {
+    // The kubelet starts it at once, and then after 10, 20 and 40 s. The rollout waits 20 s for it.
+    // An app that starts just as the old files come back would need one more reload.
+    for (const restarts of [0, 1, 2, 3]) {
       await until(
         'its app runs',
         () => restartsOf(fleet.pod(broken), 'app') === restarts && isRunning(fleet, broken),
@@ -144,7 +145,7 @@ story(
     }
     await until(
       'it is down, and made to wait',
-      () => restartsOf(fleet.pod(broken), 'app') === 2 && !isRunning(fleet, broken),
+      () => restartsOf(fleet.pod(broken), 'app') === 3 && !isRunning(fleet, broken),
     );
     const canary = await canaryIsTold(fleet, start, 'v2');
     assert.notEqual(canary, broken);
