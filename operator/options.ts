@@ -1,9 +1,9 @@
 /** The command lines of the operator and of the webhook. */
 
 import { millis } from '../crds/duration.ts';
+import type { BoundRole } from '../lib/access/role-bindings.ts';
 import { EGRESS_FLAGS } from '../lib/http/egress.ts';
 import { type EgressProxy, readEgressProxy } from '../lib/http/egress-proxy.ts';
-import type { BoundRole } from '../lib/kube/role-bindings.ts';
 import {
   COMMON_FLAGS,
   type FlagValues,

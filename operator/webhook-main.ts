@@ -2,6 +2,13 @@
 
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import type { SecretTexts } from '../lib/access/secret-keys.ts';
+import {
+  entriesByPath,
+  selectConfiguration,
+  WEBHOOK_CONFIGURATIONS,
+  type WebhookEntry,
+} from '../lib/access/webhook-entries.ts';
 import { serveMonitoring } from '../lib/http/endpoints.ts';
 import { followMetricsToken } from '../lib/http/metrics-token.ts';
 import { identify } from '../lib/inject/claim.ts';
@@ -14,16 +21,7 @@ import {
   POLICIES,
   pathIn,
 } from '../lib/kube/client.ts';
-import { AUTOSCALERS, stripAutoscaler } from '../lib/kube/namespace-limits.ts';
 import { createReflectors, type WatchCache } from '../lib/kube/reflector-group.ts';
-import type { SecretTexts } from '../lib/kube/secret-keys.ts';
-import { findScaledResources } from '../lib/kube/sidecar-share.ts';
-import {
-  entriesByPath,
-  selectConfiguration,
-  WEBHOOK_CONFIGURATIONS,
-  type WebhookEntry,
-} from '../lib/kube/webhook-entries.ts';
 import type { Serving } from '../lib/pki/certificates.ts';
 import {
   CLASS_WATCH,
@@ -35,6 +33,8 @@ import {
   readPolicy,
 } from '../lib/policy/read-policy.ts';
 import { createLog, type Log, machineClock, runProgram, VERSION } from '../lib/process/process.ts';
+import { AUTOSCALERS, stripAutoscaler } from '../lib/workloads/namespace-limits.ts';
+import { findScaledResources } from '../lib/workloads/sidecar-share.ts';
 import { parseWebhookOptions, type WebhookOptions } from './options.ts';
 import { createWebhookMetrics } from './report/metrics/registry.ts';
 import { answerProbe } from './webhook/admission-review.ts';

@@ -16,7 +16,7 @@ const LAYERS = [
   ...subfolders('operator/plan', 'state pods releases holds waves move judge steps status'),
   ...subfolders(
     'lib',
-    'process protocol limits kube pki http sources inject delivery gates preflight policy',
+    'process protocol limits kube workloads access pki http sources inject delivery gates preflight policy',
   ),
   ...subfolders('operator', 'link gates webhook observe report act runtime'),
   'operator',

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { isSpecTooLarge, MAX_SPEC_VALUES } from '../lib/kube/pod-size.ts';
+import { isSpecTooLarge, MAX_SPEC_VALUES } from '../lib/workloads/pod-size.ts';
 import { cover, type Shape } from './node-only/coverage/coverage.ts';
 
 const shapes = JSON.parse(

@@ -19,13 +19,13 @@ import {
   SECRETS,
 } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { hasUsersSafeToEvict } from '../../lib/kube/pod-config.ts';
-import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
-import { type Referring, referencesIn } from '../../lib/kube/pod-spec.ts';
-import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
-import { type RawTemplate, stripTemplate } from '../../lib/kube/templates.ts';
-import { BUILT_IN_WORKLOADS } from '../../lib/kube/workloads.ts';
 import { COPY_LABEL } from '../../lib/sources/revisions.ts';
+import { hasUsersSafeToEvict } from '../../lib/workloads/pod-config.ts';
+import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/workloads/pod-marks.ts';
+import { type Referring, referencesIn } from '../../lib/workloads/pod-spec.ts';
+import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/workloads/replica-sets.ts';
+import { type RawTemplate, stripTemplate } from '../../lib/workloads/templates.ts';
+import { BUILT_IN_WORKLOADS } from '../../lib/workloads/workloads.ts';
 import { listAll, MANAGER, waitUntil, withLeanMetadata } from '../cluster/cluster.ts';
 import { CHART_LABEL, CRDS, DEPLOYMENTS, LEASES, WEBHOOKS } from '../cluster/operators.ts';
 import { hasUnseenWrite } from '../cluster/progress.ts';

@@ -20,7 +20,6 @@ import {
   reloadsAt,
 } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
-import { configIn, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import {
@@ -35,6 +34,7 @@ import { indexReferences, keptName, type SourceRef } from '../../lib/sources/rev
 import { kinds, type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { configIn, type PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { describeError, suggestName } from '../terminal/outcome.ts';
 import { type Cluster, type ContextCluster, listAll, withLeanMetadata } from './cluster.ts';
 import { requireNamespace } from './operators.ts';

@@ -15,8 +15,8 @@ import type {
 import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import { type Kube, type KubeObject, NAMESPACES, pathIn, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { sayExcluded } from '../../lib/kube/pod-marks.ts';
 import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/planned-policy.ts';
+import { sayExcluded } from '../../lib/workloads/pod-marks.ts';
 import { type Cluster, listAll, MANAGER, withLeanMetadata } from './cluster.ts';
 
 /** Where to look for the operator if the user may not list Deployments in all namespaces. */

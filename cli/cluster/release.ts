@@ -7,12 +7,12 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
-import { type RawTemplate, stripTemplate } from '../../lib/kube/templates.ts';
-import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
-import { stripWorkload } from '../../lib/kube/workloads.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
+import { PROTECT_LABEL } from '../../lib/workloads/pod-marks.ts';
+import { type RawTemplate, stripTemplate } from '../../lib/workloads/templates.ts';
+import { ownsPodsDirectly } from '../../lib/workloads/workload-id.ts';
+import { stripWorkload } from '../../lib/workloads/workloads.ts';
 import { type Cluster, listAll } from './cluster.ts';
 import { listPolicies } from './objects.ts';
 import { getNamespace } from './operators.ts';

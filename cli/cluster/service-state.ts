@@ -6,9 +6,9 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 import { NAMESPACES, pathIn } from '../../lib/kube/client.ts';
-import { hasOptInLabel, isSwitchedOff, OFF_LABEL } from '../../lib/kube/pod-marks.ts';
 import { freezeIn } from '../../lib/policy/planned-policy.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
+import { hasOptInLabel, isSwitchedOff, OFF_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { type Cluster, listAll, withLeanMetadata } from './cluster.ts';
 import {
   findOperators,

@@ -4,12 +4,12 @@
  */
 
 import { type Kube, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
-import { isJob } from '../../lib/kube/pod-config.ts';
-import { isSidecarContainer, PIN_SUFFIX, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
-import { ownerOf } from '../../lib/kube/pod-owner.ts';
-import { isLiveVolume, type PodSpec, referencesIn } from '../../lib/kube/pod-spec.ts';
-import type { RawPod } from '../../lib/kube/pods.ts';
-import { BUILT_IN_WORKLOADS, type RawWorkload } from '../../lib/kube/workloads.ts';
+import { isJob } from '../../lib/workloads/pod-config.ts';
+import { isSidecarContainer, PIN_SUFFIX, SLOT_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
+import { ownerOf } from '../../lib/workloads/pod-owner.ts';
+import { isLiveVolume, type PodSpec, referencesIn } from '../../lib/workloads/pod-spec.ts';
+import type { RawPod } from '../../lib/workloads/pods.ts';
+import { BUILT_IN_WORKLOADS, type RawWorkload } from '../../lib/workloads/workloads.ts';
 import { listAll } from './cluster.ts';
 import { formatWorkload } from './workloads.ts';
 

@@ -1,9 +1,9 @@
 /** Finds workloads by the names that users type, and by their release. */
 
-import { ARGO_ROLLOUTS, findReferredDeployment } from '../../lib/kube/argo-rollouts.ts';
 import { pathIn, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { type RawWorkload, WORKLOADS } from '../../lib/kube/workloads.ts';
+import { ARGO_ROLLOUTS, findReferredDeployment } from '../../lib/workloads/argo-rollouts.ts';
+import { type RawWorkload, WORKLOADS } from '../../lib/workloads/workloads.ts';
 import { Misuse } from '../terminal/outcome.ts';
 import { type Cluster, listAll, withLeanMetadata } from './cluster.ts';
 

@@ -3,11 +3,11 @@
 import { Option } from 'commander';
 import { PODS, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { hasOptInLabel, isSidecar, sayExcluded } from '../../lib/kube/pod-marks.ts';
-import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
-import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { VERSION } from '../../lib/process/process.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { hasOptInLabel, isSidecar, sayExcluded } from '../../lib/workloads/pod-marks.ts';
+import { allContainers, type PodManifest } from '../../lib/workloads/pod-spec.ts';
+import { type Pod, type RawPod, stripPod } from '../../lib/workloads/pods.ts';
 import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { findPolicy, listPolicies } from '../cluster/objects.ts';
 import {

@@ -6,8 +6,8 @@ import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { ReloadClassSpec, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import { BINDING_CLASS_LABEL, CLASS_ANNOTATION } from '../../lib/kube/pod-marks.ts';
-import type { RawWorkload } from '../../lib/kube/workloads.ts';
+import { BINDING_CLASS_LABEL, CLASS_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
+import type { RawWorkload } from '../../lib/workloads/workloads.ts';
 import { NO_SURROUNDINGS, readSurroundings } from '../preview/label.ts';
 import { proposePolicy } from './manifests.ts';
 

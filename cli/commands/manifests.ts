@@ -3,10 +3,10 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { DeliveryFields } from '../../lib/delivery/delivery-fields.ts';
-import { DELIVERY_ANNOTATION } from '../../lib/kube/pod-marks.ts';
-import type { PodSpec } from '../../lib/kube/pod-spec.ts';
-import type { RawWorkload, WorkloadKind } from '../../lib/kube/workloads.ts';
 import { HARMS } from '../../lib/model/delivery.ts';
+import { DELIVERY_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
+import type { PodSpec } from '../../lib/workloads/pod-spec.ts';
+import type { RawWorkload, WorkloadKind } from '../../lib/workloads/workloads.ts';
 import { findWorkload, parseWorkload } from '../cluster/workloads.ts';
 import {
   type FileOptions,

@@ -8,7 +8,7 @@ import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason, hasRefusedEdit, hasUnfinishedEdit } from '../../lib/inject/claim.ts';
 import { NAMESPACES, pathOf } from '../../lib/kube/client.ts';
-import { hasOptInLabel, isSwitchedOff, OFF_LABEL } from '../../lib/kube/pod-marks.ts';
+import { hasOptInLabel, isSwitchedOff, OFF_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { reattachPods } from '../actions/removal.ts';
 import { type Cluster, describeContext, MANAGER, waitUntil } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';

@@ -16,14 +16,14 @@ import {
   readsLive,
 } from '../../lib/inject/claim.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
-import { isOtherOwner } from '../../lib/kube/pod-owner.ts';
-import { selects } from '../../lib/kube/selector.ts';
 import { sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { whyUnprotected } from '../../lib/policy/protection.ts';
 import { classModeOf } from '../../lib/policy/read-policy.ts';
 import { escaped } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { isOtherOwner } from '../../lib/workloads/pod-owner.ts';
+import { selects } from '../../lib/workloads/selector.ts';
 import { warnOfRefusedTemplates } from '../actions/removal.ts';
 import { type Cluster, poll, waitUntil } from '../cluster/cluster.ts';
 import {

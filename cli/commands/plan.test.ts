@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Command } from 'commander';
 import type { Kube } from '../../lib/kube/client.ts';
-import { DETACHED_PREFIX } from '../../lib/kube/pod-marks.ts';
+import { DETACHED_PREFIX } from '../../lib/workloads/pod-marks.ts';
 import { aPolicy, healthy, NOW, rolling } from '../testing/objects.ts';
 import { plan } from './plan.ts';
 import { type PlanFacts, renderPlan } from './render-plan.ts';

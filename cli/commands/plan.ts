@@ -6,11 +6,11 @@ import { Option } from 'commander';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { conflictWith, isOlder } from '../../lib/inject/claim.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
 import { buildSchemaInput, faultsBySchema } from '../../lib/preflight/schema-faults.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import {
   indexRevisions,

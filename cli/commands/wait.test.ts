@@ -11,7 +11,7 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
+import { GENERATED_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { createProgram } from '../program.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import { aPolicy, CANDIDATE, counts, healthy } from '../testing/objects.ts';

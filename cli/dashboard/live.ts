@@ -15,12 +15,12 @@ import {
   pathIn,
   RELOADS,
 } from '../../lib/kube/client.ts';
-import { type Pod, type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { reflect, type Store } from '../../lib/kube/reflector.ts';
 import { byAge } from '../../lib/policy/policy-reloads.ts';
 import { readClass } from '../../lib/policy/read-policy.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { type Pod, type RawPod, stripPod } from '../../lib/workloads/pods.ts';
 import { withLeanMetadata } from '../cluster/cluster.ts';
 import { withEffectiveSpec } from '../cluster/objects.ts';
 import { readSidecarReport, selectPods, withReports } from '../cluster/pods.ts';

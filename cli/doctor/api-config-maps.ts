@@ -7,7 +7,7 @@ import type { Profile } from '../../crds/profile.ts';
 import type { ConfigShape } from '../../lib/delivery/config-shape.ts';
 import { recognizePrograms } from '../../lib/delivery/recognize-programs.ts';
 import { appsOf } from '../../lib/inject/identity.ts';
-import type { Container, PodManifest } from '../../lib/kube/pod-spec.ts';
+import type { Container, PodManifest } from '../../lib/workloads/pod-spec.ts';
 
 /**
  * Such as `--configmap`, `--tcp-services-configmap`, `--config-map-name` or

@@ -6,9 +6,9 @@ import {
   joinBounds,
   stripAutoscaler,
   stripLimitRange,
-} from '../../lib/kube/namespace-limits.ts';
-import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import { sayAutoscaling } from '../../lib/kube/sidecar-share.ts';
+} from '../../lib/workloads/namespace-limits.ts';
+import { type RawPod, stripPod } from '../../lib/workloads/pods.ts';
+import { sayAutoscaling } from '../../lib/workloads/sidecar-share.ts';
 import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { type Finding, undecided } from './checks.ts';
 

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
+import { GENERATED_LABEL } from '../../lib/workloads/pod-marks.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { AnnotatedObject } from '../migrate/migrate.ts';
 import { aPolicy, counts, healthy, rolling } from '../testing/objects.ts';

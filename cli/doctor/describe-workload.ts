@@ -3,15 +3,19 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
 import { hasReason, isGenerated, readsLive, takesNoPods } from '../../lib/inject/claim.ts';
-import { lacksReadinessProbe } from '../../lib/kube/pod-config.ts';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
-import { type RawWorkload, stripWorkload, type WorkloadKind } from '../../lib/kube/workloads.ts';
 import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { hasUnusableHandle, indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import { findSource } from '../../lib/sources/content.ts';
 import { isPin } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { lacksReadinessProbe } from '../../lib/workloads/pod-config.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
+import {
+  type RawWorkload,
+  stripWorkload,
+  type WorkloadKind,
+} from '../../lib/workloads/workloads.ts';
 import { findUnlistedSources, warnOfUnconfirmed } from '../cluster/objects.ts';
 import { isReady } from '../cluster/pods.ts';
 import { formatWorkload, type NamedWorkload } from '../cluster/workloads.ts';

@@ -4,15 +4,15 @@
 import type { V1MutatingWebhook, V1ObjectMeta } from '@kubernetes/client-node';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
+import { probeWebhook } from '../../lib/access/webhook-probe.ts';
 import { alwaysReplacesPods } from '../../lib/inject/claim.ts';
 import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import { type Kube, PODS, pathOf } from '../../lib/kube/client.ts';
-import { CA_CONFIG_MAP, isSidecar } from '../../lib/kube/pod-marks.ts';
-import type { RawPod } from '../../lib/kube/pods.ts';
-import { probeWebhook } from '../../lib/kube/webhook-probe.ts';
 import { sayReasons } from '../../lib/model/reasons.ts';
 import { VERSION } from '../../lib/process/process.ts';
 import { sourcePath } from '../../lib/sources/source-kinds.ts';
+import { CA_CONFIG_MAP, isSidecar } from '../../lib/workloads/pod-marks.ts';
+import type { RawPod } from '../../lib/workloads/pods.ts';
 import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import {

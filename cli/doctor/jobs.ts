@@ -2,9 +2,9 @@
 
 import { type KubeObject, pathIn } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { controllerIn, MANAGED_BY } from '../../lib/kube/pod-marks.ts';
-import { configIn, isClusterConfig } from '../../lib/kube/pod-spec.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
+import { controllerIn, MANAGED_BY } from '../../lib/workloads/pod-marks.ts';
+import { configIn, isClusterConfig } from '../../lib/workloads/pod-spec.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { formatWorkload } from '../cluster/workloads.ts';
 import { findPodTemplate } from '../manifests/files.ts';

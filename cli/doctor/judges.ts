@@ -3,14 +3,14 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import { isGenerated } from '../../lib/inject/claim.ts';
-import { lacksReadinessProbe } from '../../lib/kube/pod-config.ts';
-import { isOtherOwner } from '../../lib/kube/pod-owner.ts';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import type { SeenSignals } from '../../lib/model/progress.ts';
 import { canJudgeRequests, isBlind } from '../../lib/model/signal-sources.ts';
 import type { SignalSource } from '../../lib/model/situation.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { lacksReadinessProbe } from '../../lib/workloads/pod-config.ts';
+import { isOtherOwner } from '../../lib/workloads/pod-owner.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { MIN_JUDGED_BAKE_MS } from '../../operator/plan/judge/index.ts';
 
 const SOURCE_NAMES: Readonly<Record<string, string>> = {

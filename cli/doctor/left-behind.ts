@@ -5,7 +5,7 @@
 
 import { POLICIES, pathIn } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
-import { hasOptInLabel } from '../../lib/kube/pod-marks.ts';
+import { hasOptInLabel } from '../../lib/workloads/pod-marks.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { findOperators, getNamespace } from '../cluster/operators.ts';
 import { describeStaleWorkload, findStaleWorkloads } from '../cluster/stale-workloads.ts';

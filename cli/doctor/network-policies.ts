@@ -11,9 +11,9 @@ import type {
 import type { ApiFields } from '../../lib/kube/api-types.ts';
 import { type Labels, PODS, pathIn } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
-import { boundLabels, isSidecar } from '../../lib/kube/pod-marks.ts';
-import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
-import { matches, type Selector } from '../../lib/kube/selector.ts';
+import { boundLabels, isSidecar } from '../../lib/workloads/pod-marks.ts';
+import { allContainers, type PodManifest } from '../../lib/workloads/pod-spec.ts';
+import { matches, type Selector } from '../../lib/workloads/selector.ts';
 import { type Cluster, listAll, withLeanMetadata } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { CHART_LABEL, findOperatorNamespace, getNamespace } from '../cluster/operators.ts';

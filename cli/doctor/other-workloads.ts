@@ -3,15 +3,15 @@
  * other operators. Pods that run to completion are left to jobs.ts.
  */
 
+import { isObject } from '../../lib/text/json.ts';
 import {
   ARGO_ROLLOUTS,
   type ArgoSpec,
   findReferredDeployment,
-} from '../../lib/kube/argo-rollouts.ts';
-import { isJob } from '../../lib/kube/pod-config.ts';
-import { configIn, hasInlineConfig, type Referring } from '../../lib/kube/pod-spec.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
-import { isObject } from '../../lib/text/json.ts';
+} from '../../lib/workloads/argo-rollouts.ts';
+import { isJob } from '../../lib/workloads/pod-config.ts';
+import { configIn, hasInlineConfig, type Referring } from '../../lib/workloads/pod-spec.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 
 type Manifest<Spec> = {
   readonly apiVersion?: string;

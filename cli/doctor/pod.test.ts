@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { aPolicy, CANDIDATE, healthy, STABLE } from '../testing/objects.ts';
 import { checkPod } from './pod.ts';

@@ -7,18 +7,18 @@ import { conflictWith, identify, policiesSelecting, sidecarOf } from '../../lib/
 import { appsOf, RUN_AS_USER } from '../../lib/inject/identity.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
-import { findAddedContainers } from '../../lib/kube/pod-additions.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
+import { Problem } from '../../lib/text/problem.ts';
+import { findAddedContainers } from '../../lib/workloads/pod-additions.ts';
 import {
   INJECT_LABEL,
   optInCommand,
   PROTECT_LABEL,
   SLOT_ANNOTATION,
   UNPINNABLE_ANNOTATION,
-} from '../../lib/kube/pod-marks.ts';
-import { allContainers, type PodManifest } from '../../lib/kube/pod-spec.ts';
-import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
-import { Problem } from '../../lib/text/problem.ts';
+} from '../../lib/workloads/pod-marks.ts';
+import { allContainers, type PodManifest } from '../../lib/workloads/pod-spec.ts';
+import { type RawPod, stripPod } from '../../lib/workloads/pods.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { DRY_RUN_INJECTION } from '../manifests/files.ts';
 import { checkPolicy, type Finding, failed, passed, undecided } from './checks.ts';

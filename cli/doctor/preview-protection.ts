@@ -2,9 +2,9 @@
 
 import { z } from 'zod';
 import type { KubeObject } from '../../lib/kube/client.ts';
-import { WORKLOADS } from '../../lib/kube/workloads.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { describeIssues } from '../../lib/text/json.ts';
+import { WORKLOADS } from '../../lib/workloads/workloads.ts';
 import { formatWorkload, type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
 import { hasMetadata, parsePolicies, sameNamespace } from '../manifests/files.ts';
 import { type AnyObject, findSurroundings, type LabelPreview } from '../preview/label.ts';

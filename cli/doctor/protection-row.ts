@@ -9,10 +9,10 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Labels } from '../../lib/kube/client.ts';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import type { Protectable } from '../../lib/policy/protection.ts';
 import type { ClassLookup } from '../../lib/policy/read-policy.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 import type { LabelPreview } from '../preview/label.ts';
 import type { FleetPlace } from '../show/change-progress.ts';
 

@@ -6,8 +6,8 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { PODS, pathIn } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
+import { type RawPod, stripPod } from '../../lib/workloads/pods.ts';
 import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { getNamespace, listExcludedNamespaces } from '../cluster/operators.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
+import { GENERATED_LABEL } from '../../lib/workloads/pod-marks.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { NO_SURROUNDINGS } from '../preview/label.ts';
 import { aPolicy, healthy, STABLE } from '../testing/objects.ts';

@@ -11,12 +11,12 @@ import { profilesOfClass, recognizePrograms } from '../../lib/delivery/recognize
 import { chooseWithoutHandle } from '../../lib/delivery/written-deliveries.ts';
 import { alwaysReplacesPods, isGenerated, takesNoPods } from '../../lib/inject/claim.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
-import { DELIVERY_ANNOTATION } from '../../lib/kube/pod-marks.ts';
-import type { Workload } from '../../lib/kube/workloads.ts';
 import { HARMS } from '../../lib/model/delivery.ts';
 import { sourceFor } from '../../lib/sources/names.ts';
 import { indexReferences } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { DELIVERY_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
+import type { Workload } from '../../lib/workloads/workloads.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { formatWorkload } from '../cluster/workloads.ts';
 import type { LabelPreview, Surroundings } from '../preview/label.ts';

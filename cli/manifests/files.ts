@@ -8,10 +8,10 @@ import type { z } from 'zod';
 import { API_VERSION } from '../../crds/kind.ts';
 import { checkExpressions } from '../../crds/re2.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import { type WorkloadId, workloadId } from '../../lib/kube/workload-id.ts';
 import { tooLarge } from '../../lib/policy/read-policy.ts';
 import { isObject } from '../../lib/text/json.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
+import { type WorkloadId, workloadId } from '../../lib/workloads/workload-id.ts';
 import { describeError, Misuse, type Outcome, suggestName } from '../terminal/outcome.ts';
 import {
   findObjectFault,

@@ -6,7 +6,7 @@
 import { commandOf, signalTarget } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { takesNoPods } from '../../lib/inject/claim.ts';
-import { allContainers, type Container, type PodManifest } from '../../lib/kube/pod-spec.ts';
+import { allContainers, type Container, type PodManifest } from '../../lib/workloads/pod-spec.ts';
 
 /** The word `1`, but not `10`, `1.5` or the redirection `1>`. */
 const ONE = /1(?=$|[\s;&|)`,])/.source;

@@ -15,8 +15,6 @@ import { categorize } from '../../lib/delivery/source-category.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { CLASSES, pathOf } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import { type RawWorkload, stripWorkload, type WorkloadKind } from '../../lib/kube/workloads.ts';
 import { HARMS, type SourceDelivery } from '../../lib/model/delivery.ts';
 import { findBans } from '../../lib/policy/binding-bans.ts';
 import {
@@ -33,6 +31,12 @@ import {
   splitOwnSpec,
 } from '../../lib/policy/read-policy.ts';
 import { type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
+import {
+  type RawWorkload,
+  stripWorkload,
+  type WorkloadKind,
+} from '../../lib/workloads/workloads.ts';
 import { type Cluster, listAll, withLeanMetadata } from '../cluster/cluster.ts';
 import { HIDDEN_CLASS } from '../cluster/objects.ts';
 import { getNamespace } from '../cluster/operators.ts';

@@ -8,15 +8,15 @@ import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
-import { isJobForbidden, refusalIn } from '../../lib/kube/jobs.ts';
-import { readLog } from '../../lib/kube/pod-log.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import { inherit, splitOwnSpec } from '../../lib/policy/read-policy.ts';
 import { createCheck } from '../../lib/preflight/checker-job.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import { objectFor } from '../../lib/sources/names.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { kinds, type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
+import { isJobForbidden, refusalIn } from '../../lib/workloads/jobs.ts';
+import { readLog } from '../../lib/workloads/pod-log.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 import { type Cluster, poll } from '../cluster/cluster.ts';
 import {
   findPolicy,

@@ -10,7 +10,7 @@ import {
   type PodSpec,
   referencesIn,
   type Volume,
-} from '../../lib/kube/pod-spec.ts';
+} from '../../lib/workloads/pod-spec.ts';
 
 /** Repeats one of the container's own flags, such as ` -f /conf/httpd.conf`, or returns ''. */
 type Flag = (...names: readonly string[]) => string;

@@ -6,12 +6,12 @@
 
 import type { V1ObjectMeta, V1TokenRequestStatus } from '@kubernetes/client-node';
 import { z } from 'zod';
+import { SEND_TO } from '../../lib/access/secret-keys.ts';
 import type { Locate } from '../../lib/http/egress.ts';
 import type { HttpClient } from '../../lib/http/http-client.ts';
 import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
-import { SEND_TO } from '../../lib/kube/secret-keys.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { type Refused, RefusedError, type Role, refused } from '../presets/preset.ts';
 

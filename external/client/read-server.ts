@@ -7,6 +7,7 @@ import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { keysOf } from '../../crds/access.ts';
+import { readKeys, readSecret, readSecretFor, refuseOrigin } from '../../lib/access/secret-keys.ts';
 import { type Locate, restrictAsk, ServiceDown } from '../../lib/http/egress.ts';
 import {
   failureOf,
@@ -20,7 +21,6 @@ import { type ClientCertificate, readClientCertificate } from '../../lib/http/lo
 import type { TokenCache } from '../../lib/http/oauth2.ts';
 import { readLogin } from '../../lib/http/read-login.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import { readKeys, readSecret, readSecretFor, refuseOrigin } from '../../lib/kube/secret-keys.ts';
 import { createLimiter, type Reservation } from '../../lib/limits/limiters.ts';
 import { checkCa } from '../../lib/pki/tenant-pem.ts';
 import { Problem } from '../../lib/text/problem.ts';

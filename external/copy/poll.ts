@@ -12,9 +12,9 @@ import { dataKey } from '../../crds/names.ts';
 import type { InTurn } from '../../lib/http/http-client.ts';
 import { type Kube, pathOf } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { PROTECT_LABEL, SECRETS_ADVICE } from '../../lib/kube/pod-marks.ts';
 import { cut } from '../../lib/text/cut.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
+import { PROTECT_LABEL, SECRETS_ADVICE } from '../../lib/workloads/pod-marks.ts';
 import {
   type ReadDependencies,
   readServer,

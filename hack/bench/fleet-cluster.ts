@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
+import { PROTECT_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { apply, manifest } from '../../test/on-cluster/twin/stage/api.ts';
 import type { RawPod } from '../../test/on-cluster/twin/stage/objects.ts';
 import { runShamPod, type ShamContext } from '../../test/on-cluster/twin/stage/sham-kubelet.ts';

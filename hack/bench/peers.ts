@@ -8,7 +8,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PROTECT_LABEL, SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
+import { PROTECT_LABEL, SIDECAR_CONTAINER } from '../../lib/workloads/pod-marks.ts';
 import { apply } from '../../test/on-cluster/twin/stage/api.ts';
 import { isReady, type Pod, pidOf } from '../../test/support/containers.ts';
 import { makeUnlabelled } from '../../test/support/fleet.ts';

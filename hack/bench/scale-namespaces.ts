@@ -5,7 +5,7 @@ import { loadavg } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Kube } from '../../lib/kube/client.ts';
-import { PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
+import { PROTECT_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { mapConcurrently, metadataFor, store } from './fake-pods.ts';
 import { bySize, type Figure, type Findings } from './findings.ts';
 import { cpuMsOf, memoryOf, untilIdle, waitUntil } from './measure.ts';

@@ -4,17 +4,17 @@
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { PROBE_LABEL } from '../../lib/access/webhook-probe.ts';
 import { type Kube, type KubeObject, PODS, pathIn, policiesAt } from '../../lib/kube/client.ts';
+import { deriveDigestKeys, digestKeyOf, digestOf } from '../../lib/sources/content.ts';
+import { COPY_LABEL, keptName, SOURCE_ANNOTATION } from '../../lib/sources/revisions.ts';
 import {
   DETACHED_PREFIX,
   PROTECT_LABEL,
   SLOT_ANNOTATION,
   TEMPLATE_HASH,
-} from '../../lib/kube/pod-marks.ts';
-import { SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
-import { PROBE_LABEL } from '../../lib/kube/webhook-probe.ts';
-import { deriveDigestKeys, digestKeyOf, digestOf } from '../../lib/sources/content.ts';
-import { COPY_LABEL, keptName, SOURCE_ANNOTATION } from '../../lib/sources/revisions.ts';
+} from '../../lib/workloads/pod-marks.ts';
+import { SET_ANNOTATIONS } from '../../lib/workloads/replica-sets.ts';
 import { apply, manifest } from '../../test/on-cluster/twin/stage/api.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
 import {

@@ -8,7 +8,7 @@ import { loadavg } from 'node:os';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason, hasRefusedEdit } from '../../lib/inject/claim.ts';
 import { POLICIES, pathIn } from '../../lib/kube/client.ts';
-import { PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
+import { PROTECT_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { apply, type Manifest, manifest, pathTo } from '../../test/on-cluster/twin/stage/api.ts';
 import { followApps } from '../../test/on-cluster/twin/stage/apps.ts';
 import { createImageLoader } from '../../test/on-cluster/twin/stage/images.ts';

@@ -4,7 +4,7 @@
 
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PROTECT_LABEL } from '../../lib/kube/pod-marks.ts';
+import { PROTECT_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { apply, type Manifest, manifest, pathTo } from '../../test/on-cluster/twin/stage/api.ts';
 import { isReady, type Pod, SOME_CPU } from '../../test/support/containers.ts';
 import { importImage } from '../../test/support/kubectl.ts';

@@ -5,8 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Kube, POLICIES, pathIn } from '../../lib/kube/client.ts';
-import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
+import { SIDECAR_CONTAINER } from '../../lib/workloads/pod-marks.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { kubectl } from '../../test/support/kubectl.ts';
 import { installOperator, USUAL_LEASE } from '../../test/support/operator.ts';
 import { sidecarPolicy } from './fake-pods.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { V1ContainerState, V1ContainerStatus } from '@kubernetes/client-node';
-import type { Container } from '../../lib/kube/pod-spec.ts';
+import type { Container } from '../../lib/workloads/pod-spec.ts';
 import { fetchOnce } from '../demo/load.ts';
 import { hostPort } from './host-port.ts';
 import type { Workspace } from './workspace.ts';

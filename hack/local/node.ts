@@ -7,7 +7,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Kube, KubeObject } from '../../lib/kube/client.ts';
-import type { PodSpec, Volume } from '../../lib/kube/pod-spec.ts';
+import type { PodSpec, Volume } from '../../lib/workloads/pod-spec.ts';
 import { createContainer, type Sandbox } from './container.ts';
 import type { ControlPlane } from './control-plane.ts';
 import type { Workspace } from './workspace.ts';

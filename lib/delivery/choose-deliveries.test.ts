@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Profile } from '../../crds/profile.ts';
-import { workloadId } from '../kube/workload-id.ts';
+import { workloadId } from '../workloads/workload-id.ts';
 import { chooseDeliveries, type DeliveryInput, type SourceState } from './choose-deliveries.ts';
 import { readConfigShape } from './config-shape.ts';
 import { findCheckCommand, toPolicyFields } from './delivery-fields.ts';

@@ -10,8 +10,6 @@
  */
 
 import type { Profile } from '../../crds/profile.ts';
-import { DELIVERY_ANNOTATION, PROFILE_ANNOTATION } from '../kube/pod-marks.ts';
-import type { Workload } from '../kube/workloads.ts';
 import {
   type Delivery,
   type DeliveryReason,
@@ -20,6 +18,8 @@ import {
   type SourceDelivery,
 } from '../model/delivery.ts';
 import { Problem } from '../text/problem.ts';
+import { DELIVERY_ANNOTATION, PROFILE_ANNOTATION } from '../workloads/pod-marks.ts';
+import type { Workload } from '../workloads/workloads.ts';
 import type { ConfigShape, SourceUse } from './config-shape.ts';
 import {
   type AskedDeliveries,

@@ -8,8 +8,14 @@ import { posix } from 'node:path';
 import { SOURCES_MAX } from '../../crds/source.ts';
 import { findUnknownField, shownBy } from '../inject/filled-volumes.ts';
 import { appsOf } from '../inject/identity.ts';
-import { DELIVERY_ANNOTATION, MAX_NAME_LENGTH, PROFILE_ANNOTATION } from '../kube/pod-marks.ts';
-import { isSpecTooLarge, outlineSpec } from '../kube/pod-size.ts';
+import type { DeliveryReason } from '../model/delivery.ts';
+import { cut } from '../text/cut.ts';
+import {
+  DELIVERY_ANNOTATION,
+  MAX_NAME_LENGTH,
+  PROFILE_ANNOTATION,
+} from '../workloads/pod-marks.ts';
+import { isSpecTooLarge, outlineSpec } from '../workloads/pod-size.ts';
 import {
   allContainers,
   type Container,
@@ -22,9 +28,7 @@ import {
   referencesIn,
   usesNodeDns,
   type Volume,
-} from '../kube/pod-spec.ts';
-import type { DeliveryReason } from '../model/delivery.ts';
-import { cut } from '../text/cut.ts';
+} from '../workloads/pod-spec.ts';
 
 export type ConfigShape = {
   readonly programs: readonly Program[];
@@ -33,7 +37,7 @@ export type ConfigShape = {
   readonly profileAnnotation: string;
   /** Why no sidecar can run in these pods, or null. */
   readonly sidecarObstacle: DeliveryReason | null;
-  /** The spec exceeds the limit of lib/kube/pod-size.ts. `uses` then only names the sources. */
+  /** The spec exceeds the limit of lib/workloads/pod-size.ts. `uses` then only names the sources. */
   readonly isTooLarge?: true;
 };
 

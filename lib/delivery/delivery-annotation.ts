@@ -3,10 +3,10 @@
  */
 
 import { withoutHash } from '../../crds/source.ts';
-import { DELIVERY_ANNOTATION } from '../kube/pod-marks.ts';
 import { DELIVERIES, type Delivery } from '../model/delivery.ts';
 import { cut } from '../text/cut.ts';
 import { Problem } from '../text/problem.ts';
+import { DELIVERY_ANNOTATION } from '../workloads/pod-marks.ts';
 import type { ConfigShape } from './config-shape.ts';
 
 /** `bySource` has keys such as `ConfigMap/flags`. */

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type RawWorkload, stripWorkload, type WorkloadKind } from '../kube/workloads.ts';
+import { type RawWorkload, stripWorkload, type WorkloadKind } from '../workloads/workloads.ts';
 import { chooseDeliveries, type Deliveries, type DeliveryInput } from './choose-deliveries.ts';
 import { readConfigShape } from './config-shape.ts';
 import { profilesOfClass } from './recognize-programs.ts';

@@ -8,8 +8,6 @@ import type { Profile } from '../../crds/profile.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { HttpClient, InTurn } from '../http/http-client.ts';
 import type { Kube } from '../kube/client.ts';
-import type { PodManifest } from '../kube/pod-spec.ts';
-import type { Pod } from '../kube/pods.ts';
 import type {
   ComparisonVerdict,
   Measure,
@@ -18,6 +16,8 @@ import type {
   Gate as Planned,
 } from '../model/situation.ts';
 import type { GateCommand, GateFault, GateQuestion, GateResult } from '../protocol/protocol.ts';
+import type { PodManifest } from '../workloads/pod-spec.ts';
+import type { Pod } from '../workloads/pods.ts';
 
 /** What the operator does for a kind of gate. The kind's fields are in crds/gates/. */
 export type GateRunner<Entry> = {

@@ -4,13 +4,13 @@
  */
 
 import { randomBytes } from 'node:crypto';
+import { decodeSecret, encodeSecret, type Secret } from '../access/secret-keys.ts';
 import { type Kube, type KubeObject, pathIn, SECRETS } from '../kube/client.ts';
 import { nullIf } from '../kube/errors.ts';
-import { MANAGED_BY } from '../kube/pod-marks.ts';
 import { createQueue } from '../kube/queue.ts';
 import { reflect } from '../kube/reflector.ts';
-import { decodeSecret, encodeSecret, type Secret } from '../kube/secret-keys.ts';
 import type { Log } from '../process/process.ts';
+import { MANAGED_BY } from '../workloads/pod-marks.ts';
 
 /** `public`: no token is needed. The function gives the token, or null while there is none. */
 export type MetricsAccess = 'public' | (() => string | null);

@@ -4,7 +4,6 @@
  */
 
 import { type AccessSpec, loginKeys, loginToWire } from '../../crds/access.ts';
-import type { Kube } from '../kube/client.ts';
 import {
   allowsOrigin,
   decodeSecret,
@@ -12,7 +11,8 @@ import {
   refuseOrigin,
   SEND_TO,
   type Secret,
-} from '../kube/secret-keys.ts';
+} from '../access/secret-keys.ts';
+import type { Kube } from '../kube/client.ts';
 import { checkCa } from '../pki/tenant-pem.ts';
 import { Problem } from '../text/problem.ts';
 import { type HttpClient } from './http-client.ts';

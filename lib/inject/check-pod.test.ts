@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodManifest } from '../kube/pod-spec.ts';
+import type { PodManifest } from '../workloads/pod-spec.ts';
 import { findPodFault } from './check-pod.ts';
 import { shapes } from './testing/shapes.ts';
 

@@ -7,7 +7,7 @@
  * cannot start. A later webhook may still add what is missing, such as the volume of a mount.
  */
 
-import { allContainers, type PodManifest, type Volume } from '../kube/pod-spec.ts';
+import { allContainers, type PodManifest, type Volume } from '../workloads/pod-spec.ts';
 
 /** The name of a volume or a container is a DNS label. */
 const MAX_LABEL_LENGTH = 63;

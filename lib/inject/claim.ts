@@ -7,20 +7,20 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import type { Metadata } from '../kube/client.ts';
+import { judgeLive } from '../model/live-verdict.ts';
+import type { LiveVerdict, Traits } from '../model/reason-traits.ts';
+import { traitsOf } from '../model/reasons.ts';
+import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
 import {
   GENERATED_LABEL,
   hasOptedIn,
   SIDECAR_CONTAINER,
   sidecarNameFor,
-} from '../kube/pod-marks.ts';
-import { isOtherOwner, ownerOf } from '../kube/pod-owner.ts';
-import type { Pod } from '../kube/pods.ts';
-import { type Selectable, selects } from '../kube/selector.ts';
-import { workloadId } from '../kube/workload-id.ts';
-import { judgeLive } from '../model/live-verdict.ts';
-import type { LiveVerdict, Traits } from '../model/reason-traits.ts';
-import { traitsOf } from '../model/reasons.ts';
-import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
+} from '../workloads/pod-marks.ts';
+import { isOtherOwner, ownerOf } from '../workloads/pod-owner.ts';
+import type { Pod } from '../workloads/pods.ts';
+import { type Selectable, selects } from '../workloads/selector.ts';
+import { workloadId } from '../workloads/workload-id.ts';
 
 /** Returns the labels and the workload of a pod that is being created. */
 export function identify(metadata: Metadata = {}): Selectable {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { listCommands, ReloadClassSpec } from '../../crds/reload-policy.ts';
-import { digestCommand } from '../kube/pod-marks.ts';
-import type { PodManifest } from '../kube/pod-spec.ts';
+import { digestCommand } from '../workloads/pod-marks.ts';
+import type { PodManifest } from '../workloads/pod-spec.ts';
 import { inject } from './testing/inject-all.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 

@@ -5,9 +5,9 @@
  */
 
 import type { Command } from '../../crds/handles/handle-kind.ts';
-import { commandMountPath } from '../kube/pod-marks.ts';
-import type { Container } from '../kube/pod-spec.ts';
 import { startLoop } from '../protocol/command-loop.ts';
+import { commandMountPath } from '../workloads/pod-marks.ts';
+import type { Container } from '../workloads/pod-spec.ts';
 import { appsOf } from './identity.ts';
 import { commandVolumeName, type InjectionInput } from './sidecar-container.ts';
 

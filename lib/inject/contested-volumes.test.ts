@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import type { PodManifest } from '../kube/pod-spec.ts';
+import type { PodManifest } from '../workloads/pod-spec.ts';
 import { type Injection, injectEach } from './inject.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 

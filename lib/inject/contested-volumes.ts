@@ -6,11 +6,11 @@
 import { targetContainer } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../crds/source.ts';
-import { byName } from '../kube/containers.ts';
-import { isSidecarContainer } from '../kube/pod-marks.ts';
-import { allContainers, type PodManifest, type Volume } from '../kube/pod-spec.ts';
 import type { SourcePath } from '../protocol/protocol.ts';
 import { pathOfSource } from '../sources/content.ts';
+import { byName } from '../workloads/containers.ts';
+import { isSidecarContainer } from '../workloads/pod-marks.ts';
+import { allContainers, type PodManifest, type Volume } from '../workloads/pod-spec.ts';
 import { describeSource } from './eligibility.ts';
 import { findSidecar, shownBy } from './filled-volumes.ts';
 import { appsOf } from './identity.ts';

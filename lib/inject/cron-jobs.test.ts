@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { PodManifest } from '../kube/pod-spec.ts';
+import type { PodManifest } from '../workloads/pod-spec.ts';
 import { pinCronJobPod } from './cron-jobs.ts';
 import { aPolicy } from './testing/shapes.ts';
 

@@ -7,11 +7,11 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { stableIn } from '../../crds/reload-policy-status.ts';
 import { sourcesOf } from '../../crds/source.ts';
-import { controllerIn, INJECT_LABEL } from '../kube/pod-marks.ts';
-import { allContainers, type PodManifest, requiredItemsIn } from '../kube/pod-spec.ts';
 import { findSource } from '../sources/content.ts';
 import { pinnedName, type SourceRef } from '../sources/revisions.ts';
 import { keyOfSource } from '../sources/source-cache.ts';
+import { controllerIn, INJECT_LABEL } from '../workloads/pod-marks.ts';
+import { allContainers, type PodManifest, requiredItemsIn } from '../workloads/pod-spec.ts';
 import { hasReason, hasRefusedEdit, takesNoPods } from './claim.ts';
 import { withRenamedSources } from './pin.ts';
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import type { PodManifest } from '../kube/pod-spec.ts';
+import type { PodManifest } from '../workloads/pod-spec.ts';
 import { inject } from './testing/inject-all.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 

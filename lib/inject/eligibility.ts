@@ -8,7 +8,9 @@ import { posix } from 'node:path';
 import { handleKindIn, signalTarget } from '../../crds/handles/handle.ts';
 import { listCommands, type ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Source } from '../../crds/source.ts';
-import { isSidecarContainer } from '../kube/pod-marks.ts';
+import type { Exemption } from '../model/starts.ts';
+import { findSource } from '../sources/content.ts';
+import { isSidecarContainer } from '../workloads/pod-marks.ts';
 import {
   allContainers,
   type Container,
@@ -17,10 +19,8 @@ import {
   usesNodeDns,
   type Volume,
   variableSources,
-} from '../kube/pod-spec.ts';
-import { templateOf } from '../kube/templates.ts';
-import type { Exemption } from '../model/starts.ts';
-import { findSource } from '../sources/content.ts';
+} from '../workloads/pod-spec.ts';
+import { templateOf } from '../workloads/templates.ts';
 import { isForOtherOwner } from './claim.ts';
 import { checkCommands } from './command-hook.ts';
 import {

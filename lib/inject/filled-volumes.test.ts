@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodManifest } from '../kube/pod-spec.ts';
+import type { PodManifest } from '../workloads/pod-spec.ts';
 import { filledBy, withMountPoints } from './filled-volumes.ts';
 import type { Injection } from './inject.ts';
 import { inject } from './testing/inject-all.ts';

@@ -6,8 +6,10 @@
 
 import { posix } from 'node:path';
 import type { Source } from '../../crds/source.ts';
-import { findAddedContainers } from '../kube/pod-additions.ts';
-import { isSidecarContainer } from '../kube/pod-marks.ts';
+import type { SourcePath } from '../protocol/protocol.ts';
+import { findSource, pathOfSource } from '../sources/content.ts';
+import { findAddedContainers } from '../workloads/pod-additions.ts';
+import { isSidecarContainer } from '../workloads/pod-marks.ts';
 import {
   allContainers,
   type Container,
@@ -18,9 +20,7 @@ import {
   type Projection,
   type ShownKeys,
   type Volume,
-} from '../kube/pod-spec.ts';
-import type { SourcePath } from '../protocol/protocol.ts';
-import { findSource, pathOfSource } from '../sources/content.ts';
+} from '../workloads/pod-spec.ts';
 
 /** The sidecar's environment variable with the volumes that it fills, as JSON. */
 export const VOLUMES_VARIABLE = 'FLEETRELOAD_VOLUMES';

@@ -6,12 +6,17 @@
 import { signalTarget, writtenVolume } from '../../crds/handles/handle.ts';
 import type { Memory } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { findAddedContainers, mountsAny } from '../kube/pod-additions.ts';
-import { isSidecarContainer } from '../kube/pod-marks.ts';
-import { ownerOf } from '../kube/pod-owner.ts';
-import { type Container, type PodManifest, referencesIn, type User } from '../kube/pod-spec.ts';
-import type { Pod as RunningPod } from '../kube/pods.ts';
 import { Problem } from '../text/problem.ts';
+import { findAddedContainers, mountsAny } from '../workloads/pod-additions.ts';
+import { isSidecarContainer } from '../workloads/pod-marks.ts';
+import { ownerOf } from '../workloads/pod-owner.ts';
+import {
+  type Container,
+  type PodManifest,
+  referencesIn,
+  type User,
+} from '../workloads/pod-spec.ts';
+import type { Pod as RunningPod } from '../workloads/pods.ts';
 import type { FilledVolume } from './filled-volumes.ts';
 
 /**

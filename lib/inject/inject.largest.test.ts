@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sourcesOf } from '../../crds/source.ts';
 import { patchOf } from '../../operator/webhook/admission-review.ts';
-import type { PodManifest } from '../kube/pod-spec.ts';
+import type { PodManifest } from '../workloads/pod-spec.ts';
 import { createBootstrapNamer } from './claim.ts';
 import { contestedIn } from './contested-volumes.ts';
 import { filledBy, filledVolumesIn, withMountPoints } from './filled-volumes.ts';

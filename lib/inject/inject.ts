@@ -11,14 +11,17 @@ import {
   type ReloadPolicySpec,
 } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
-import { findAddedContainers, mountsAny } from '../kube/pod-additions.ts';
-import { isJob } from '../kube/pod-config.ts';
+import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
+import { keyOfSource } from '../sources/source-cache.ts';
+import { Problem } from '../text/problem.ts';
+import { findAddedContainers, mountsAny } from '../workloads/pod-additions.ts';
+import { isJob } from '../workloads/pod-config.ts';
 import {
   INJECT_LABEL,
   isSidecarContainer,
   SIDECAR_CONTAINER,
   sidecarNameFor,
-} from '../kube/pod-marks.ts';
+} from '../workloads/pod-marks.ts';
 import {
   allContainers,
   type Container,
@@ -26,10 +29,7 @@ import {
   referencesIn,
   type User,
   type Volume,
-} from '../kube/pod-spec.ts';
-import { MAX_REVISION_FILES, type MountedKey } from '../protocol/protocol.ts';
-import { keyOfSource } from '../sources/source-cache.ts';
-import { Problem } from '../text/problem.ts';
+} from '../workloads/pod-spec.ts';
 import {
   alwaysReplacesPods,
   createBootstrapNamer,

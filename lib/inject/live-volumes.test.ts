@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { GENERATED_LABEL } from '../kube/pod-marks.ts';
-import type { PodManifest } from '../kube/pod-spec.ts';
+import { GENERATED_LABEL } from '../workloads/pod-marks.ts';
+import type { PodManifest } from '../workloads/pod-spec.ts';
 import { inject } from './testing/inject-all.ts';
 import { aPolicy, OPTIONS } from './testing/shapes.ts';
 

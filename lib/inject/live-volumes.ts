@@ -9,18 +9,18 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { stableIn } from '../../crds/reload-policy-status.ts';
 import { sourcesOf, withoutHash } from '../../crds/source.ts';
-import { LIVE_VOLUME_PREFIX, SIDECAR_CONTAINER } from '../kube/pod-marks.ts';
+import { pathOfSource } from '../sources/content.ts';
+import { isRevoked } from '../sources/revisions.ts';
+import { keyOfSource } from '../sources/source-cache.ts';
+import { LIVE_VOLUME_PREFIX, SIDECAR_CONTAINER } from '../workloads/pod-marks.ts';
 import {
   type Container,
   isLiveVolume,
   type PodManifest,
   referencesIn,
   type Volume,
-} from '../kube/pod-spec.ts';
-import { templateOf } from '../kube/templates.ts';
-import { pathOfSource } from '../sources/content.ts';
-import { isRevoked } from '../sources/revisions.ts';
-import { keyOfSource } from '../sources/source-cache.ts';
+} from '../workloads/pod-spec.ts';
+import { templateOf } from '../workloads/templates.ts';
 import { hasReason, hasUnfinishedEdit, keepsLiveOut } from './claim.ts';
 import { alreadyFilled, findSidecar, shownBy, withOriginalMounts } from './filled-volumes.ts';
 import { bootstrapVolume } from './sidecar-container.ts';

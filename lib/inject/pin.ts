@@ -6,18 +6,6 @@
 import type { RevokedSecret } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, withoutHash } from '../../crds/source.ts';
-import { LIVE_SECRET_ANNOTATION, SLOT_ANNOTATION } from '../kube/pod-marks.ts';
-import {
-  allContainers,
-  type Container,
-  type EnvVar,
-  isLiveVolume,
-  optionalIn,
-  type PodManifest,
-  referencesIn,
-  type Volume,
-  variableSources,
-} from '../kube/pod-spec.ts';
 import { findSource, type SourceKind } from '../sources/content.ts';
 import { type Names, objectFor } from '../sources/names.ts';
 import {
@@ -30,6 +18,18 @@ import {
   stableNameFor,
   withoutDigest,
 } from '../sources/revisions.ts';
+import { LIVE_SECRET_ANNOTATION, SLOT_ANNOTATION } from '../workloads/pod-marks.ts';
+import {
+  allContainers,
+  type Container,
+  type EnvVar,
+  isLiveVolume,
+  optionalIn,
+  type PodManifest,
+  referencesIn,
+  type Volume,
+  variableSources,
+} from '../workloads/pod-spec.ts';
 import { checkVolumeKeys, describeSource } from './eligibility.ts';
 
 /** An annotation of a pinned pod with the revision that it was made with. It is for people only. */

@@ -5,14 +5,16 @@ import { signalTarget } from '../../crds/handles/handle.ts';
 import type { Command } from '../../crds/handles/handle-kind.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Source } from '../../crds/source.ts';
-import type { ContainerBounds, Resource } from '../kube/namespace-limits.ts';
+import type { MountedKey } from '../protocol/protocol.ts';
+import { pathOfSource } from '../sources/content.ts';
+import type { ContainerBounds, Resource } from '../workloads/namespace-limits.ts';
 import {
   COMMANDS_FOLDER,
   digestCommand,
   SIDECAR_CONTAINER,
   shortHash,
   VOLUMES_FOLDER,
-} from '../kube/pod-marks.ts';
+} from '../workloads/pod-marks.ts';
 import type {
   Container,
   Mount,
@@ -21,9 +23,7 @@ import type {
   ShownKeys,
   User,
   Volume,
-} from '../kube/pod-spec.ts';
-import type { MountedKey } from '../protocol/protocol.ts';
-import { pathOfSource } from '../sources/content.ts';
+} from '../workloads/pod-spec.ts';
 import { type FilledVolume, type FoundSidecar, VOLUMES_VARIABLE } from './filled-volumes.ts';
 import { journalSizeMib, resourcesFor, volumeSizeMib } from './sidecar-resources.ts';
 

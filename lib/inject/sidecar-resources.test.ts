@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodManifest, Resources } from '../kube/pod-spec.ts';
+import type { PodManifest, Resources } from '../workloads/pod-spec.ts';
 import { resourcesFor } from './sidecar-resources.ts';
 
 const aPod = (resources: Resources = {}): PodManifest => ({

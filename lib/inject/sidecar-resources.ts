@@ -1,10 +1,10 @@
 /** Calculates the sidecar's CPU and memory, and the sizes of its in-memory volumes. */
 
-import type { Bounds, ContainerBounds, Resource } from '../kube/namespace-limits.ts';
-import { allContainers, type PodManifest, type Resources } from '../kube/pod-spec.ts';
-import { isGuaranteed, measureShare, USUAL_REQUESTS } from '../kube/sidecar-share.ts';
 import { MAX_REVISION_BYTES } from '../protocol/protocol.ts';
 import { FEW_FILES } from '../sources/content.ts';
+import type { Bounds, ContainerBounds, Resource } from '../workloads/namespace-limits.ts';
+import { allContainers, type PodManifest, type Resources } from '../workloads/pod-spec.ts';
+import { isGuaranteed, measureShare, USUAL_REQUESTS } from '../workloads/sidecar-share.ts';
 import type { FilledVolume } from './filled-volumes.ts';
 
 /** The memory of the sidecar's program, and of its own volume. */

@@ -4,10 +4,10 @@
  */
 
 import { X509Certificate } from 'node:crypto';
+import { decodeSecret, encodeSecret, type Secret } from '../access/secret-keys.ts';
 import { getOrCreate, type Kube } from '../kube/client.ts';
 import { isKube, isRefused } from '../kube/errors.ts';
-import { CA_CONFIG_MAP, MANAGED_BY } from '../kube/pod-marks.ts';
-import { decodeSecret, encodeSecret, type Secret } from '../kube/secret-keys.ts';
+import { CA_CONFIG_MAP, MANAGED_BY } from '../workloads/pod-marks.ts';
 import {
   type Authority,
   BACKDATE_MS,

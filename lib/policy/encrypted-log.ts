@@ -11,7 +11,7 @@ import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadStatus } from '../../crds/reload.ts';
 import { type Kube, type KubeObject, pathOf } from '../kube/client.ts';
 import { KubeError } from '../kube/errors.ts';
-import type { AppLog } from '../kube/pod-log.ts';
+import type { AppLog } from '../workloads/pod-log.ts';
 
 export type EncryptedLog = NonNullable<ReloadStatus['log']>;
 

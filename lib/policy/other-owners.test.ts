@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chooseDeliveries } from '../delivery/choose-deliveries.ts';
-import { type RawPod, stripPod } from '../kube/pods.ts';
-import { selects } from '../kube/selector.ts';
+import { type RawPod, stripPod } from '../workloads/pods.ts';
+import { selects } from '../workloads/selector.ts';
 import { findOtherOwners, withOtherOwner } from './other-owners.ts';
 
 const KRUISE = { apiVersion: 'apps.kruise.io/v1', kind: 'StatefulSet', name: 'db', uid: 'u' };

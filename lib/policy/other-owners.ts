@@ -6,10 +6,10 @@
 import { WorkloadRef } from '../../crds/reload-policy.ts';
 import { withoutHash } from '../../crds/source.ts';
 import { withoutSidecar } from '../inject/live-volumes.ts';
-import { MAX_NAME_LENGTH } from '../kube/pod-marks.ts';
-import { qualifyKind } from '../kube/pod-owner.ts';
-import type { Pod, RawPod } from '../kube/pods.ts';
-import type { Workload } from '../kube/workloads.ts';
+import { MAX_NAME_LENGTH } from '../workloads/pod-marks.ts';
+import { qualifyKind } from '../workloads/pod-owner.ts';
+import type { Pod, RawPod } from '../workloads/pods.ts';
+import type { Workload } from '../workloads/workloads.ts';
 import { type Protectable, readProtectable } from './protection.ts';
 
 /** `otherOwner` describes the owner as this one pod shows it. */

@@ -26,9 +26,9 @@ import {
   mayReplacePods,
   takesNoPods,
 } from '../inject/claim.ts';
-import { isOtherOwner } from '../kube/pod-owner.ts';
-import type { WorkloadId } from '../kube/workload-id.ts';
 import { isObject } from '../text/json.ts';
+import { isOtherOwner } from '../workloads/pod-owner.ts';
+import type { WorkloadId } from '../workloads/workload-id.ts';
 import {
   classOfWorkload,
   generatePolicy,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { GENERATED_LABEL } from '../kube/pod-marks.ts';
+import { GENERATED_LABEL } from '../workloads/pod-marks.ts';
 import { findStillLeaving } from './plan-role-binding.ts';
 
 const aPolicy = (more: object) =>

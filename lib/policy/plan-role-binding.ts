@@ -4,9 +4,9 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { RoleBinding } from '../access/role-bindings.ts';
 import { hasLeft, isGenerated } from '../inject/claim.ts';
-import type { Pod } from '../kube/pods.ts';
-import type { RoleBinding } from '../kube/role-bindings.ts';
+import type { Pod } from '../workloads/pods.ts';
 
 type BindingInput = {
   readonly binding: Pick<RoleBinding, 'grantsRole'> | undefined;

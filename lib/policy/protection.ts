@@ -9,6 +9,7 @@ import type { ReloadPolicy, WorkloadRef } from '../../crds/reload-policy.ts';
 import { EMPTY_SHAPE, readConfigShape } from '../delivery/config-shape.ts';
 import type { DeliveryFields } from '../delivery/delivery-fields.ts';
 import type { KubeObject, Metadata } from '../kube/client.ts';
+import { cut } from '../text/cut.ts';
 import {
   BINDING_CLASS_LABEL,
   boundLabels,
@@ -17,14 +18,13 @@ import {
   INJECT_LABEL,
   PROTECT_LABEL,
   shortHash,
-} from '../kube/pod-marks.ts';
-import { isOtherOwner, qualifyKind } from '../kube/pod-owner.ts';
-import { isSpecTooLarge } from '../kube/pod-size.ts';
-import { configIn, hasInlineConfig, type PodTemplate } from '../kube/pod-spec.ts';
-import { type Selectable, selects } from '../kube/selector.ts';
-import { workloadId } from '../kube/workload-id.ts';
-import { WORKLOADS } from '../kube/workloads.ts';
-import { cut } from '../text/cut.ts';
+} from '../workloads/pod-marks.ts';
+import { isOtherOwner, qualifyKind } from '../workloads/pod-owner.ts';
+import { isSpecTooLarge } from '../workloads/pod-size.ts';
+import { configIn, hasInlineConfig, type PodTemplate } from '../workloads/pod-spec.ts';
+import { type Selectable, selects } from '../workloads/selector.ts';
+import { workloadId } from '../workloads/workload-id.ts';
+import { WORKLOADS } from '../workloads/workloads.ts';
 
 const MAX_CLASS_NAME = 253;
 const MAX_POLICY_NAME = 63;

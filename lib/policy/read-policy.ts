@@ -15,11 +15,11 @@ import {
 import { isGenerated } from '../inject/claim.ts';
 import { CLASSES, type Kube, type KubeObject, POLICIES, pathIn } from '../kube/client.ts';
 import { nullIf } from '../kube/errors.ts';
-import { GENERATED_LABEL } from '../kube/pod-marks.ts';
-import { conditionsIn } from '../kube/selector.ts';
 import { sizeOfJson } from '../limits/limiters.ts';
 import { describeIssues, pickFields } from '../text/json.ts';
 import { Problem } from '../text/problem.ts';
+import { GENERATED_LABEL } from '../workloads/pod-marks.ts';
+import { conditionsIn } from '../workloads/selector.ts';
 
 /**
  * A parsed policy, or the reason why it cannot be parsed. A newer version may have written it, for

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { type PodManifest, referencesIn } from '../kube/pod-spec.ts';
-import { workloadId } from '../kube/workload-id.ts';
 import { contentOf } from '../sources/testing/a-store.ts';
+import { type PodManifest, referencesIn } from '../workloads/pod-spec.ts';
+import { workloadId } from '../workloads/workload-id.ts';
 import { createCheck } from './checker-job.ts';
 
 const POLICY = ReloadPolicy.parse({

@@ -8,10 +8,15 @@ import { millis } from '../../crds/duration.ts';
 import type { Checker } from '../../crds/preflight.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { withoutHashes, withRenamedSources } from '../inject/pin.ts';
-import { type ArgoSpec, findReferredDeployment } from '../kube/argo-rollouts.ts';
 import { findByName, type Kube, pathIn, pathOf } from '../kube/client.ts';
-import { troubleOf } from '../kube/containers.ts';
 import { isKube } from '../kube/errors.ts';
+import type { RevisionContent } from '../sources/content.ts';
+import { sourceFor } from '../sources/names.ts';
+import { COPY_LABEL } from '../sources/revisions.ts';
+import { kinds, type SourceData, sourcePath } from '../sources/source-kinds.ts';
+import { Problem } from '../text/problem.ts';
+import { type ArgoSpec, findReferredDeployment } from '../workloads/argo-rollouts.ts';
+import { troubleOf } from '../workloads/containers.ts';
 import {
   buildJobSpec,
   finalCondition,
@@ -24,17 +29,17 @@ import {
   removeJob,
   sayJobLogs,
   shortPolicyName,
-} from '../kube/jobs.ts';
-import { MANAGED_BY, POLICY_LABEL, shortHash } from '../kube/pod-marks.ts';
-import { hasOutsideSecret, hasSecret, type PodManifest, referencesIn } from '../kube/pod-spec.ts';
-import { matches, selects } from '../kube/selector.ts';
-import { type WorkloadId, workloadId } from '../kube/workload-id.ts';
-import { WORKLOADS } from '../kube/workloads.ts';
-import type { RevisionContent } from '../sources/content.ts';
-import { sourceFor } from '../sources/names.ts';
-import { COPY_LABEL } from '../sources/revisions.ts';
-import { kinds, type SourceData, sourcePath } from '../sources/source-kinds.ts';
-import { Problem } from '../text/problem.ts';
+} from '../workloads/jobs.ts';
+import { MANAGED_BY, POLICY_LABEL, shortHash } from '../workloads/pod-marks.ts';
+import {
+  hasOutsideSecret,
+  hasSecret,
+  type PodManifest,
+  referencesIn,
+} from '../workloads/pod-spec.ts';
+import { matches, selects } from '../workloads/selector.ts';
+import { type WorkloadId, workloadId } from '../workloads/workload-id.ts';
+import { WORKLOADS } from '../workloads/workloads.ts';
 import { CHECKER_LABELS, checkerPod, withoutSidecars } from './checker-pod.ts';
 
 export type CheckClient = Pick<Kube, 'get' | 'list' | 'create' | 'remove'>;

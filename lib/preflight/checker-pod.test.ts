@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PodManifest } from '../kube/pod-spec.ts';
 import { Problem } from '../text/problem.ts';
+import type { PodManifest } from '../workloads/pod-spec.ts';
 import { checkerPod } from './checker-pod.ts';
 
 const COMMAND = { command: ['nginx', '-t'], timeout: '2m' };

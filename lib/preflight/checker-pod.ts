@@ -6,8 +6,11 @@
 import type { Checker } from '../../crds/preflight.ts';
 import { withOriginalMounts } from '../inject/filled-volumes.ts';
 import { projectionOf } from '../inject/sidecar-container.ts';
-import { mountsAny } from '../kube/pod-additions.ts';
-import { isSidecarContainer, VOLUMES_FOLDER } from '../kube/pod-marks.ts';
+import type { SourcePath } from '../protocol/protocol.ts';
+import { pickFields } from '../text/json.ts';
+import { Problem } from '../text/problem.ts';
+import { mountsAny } from '../workloads/pod-additions.ts';
+import { isSidecarContainer, VOLUMES_FOLDER } from '../workloads/pod-marks.ts';
 import {
   allContainers,
   type Container,
@@ -15,10 +18,7 @@ import {
   type Referring,
   referencesIn,
   type Volume,
-} from '../kube/pod-spec.ts';
-import type { SourcePath } from '../protocol/protocol.ts';
-import { pickFields } from '../text/json.ts';
-import { Problem } from '../text/problem.ts';
+} from '../workloads/pod-spec.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -7,7 +7,12 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { allContainers, type PodManifest, type Referring, referencesIn } from '../kube/pod-spec.ts';
+import {
+  allContainers,
+  type PodManifest,
+  type Referring,
+  referencesIn,
+} from '../workloads/pod-spec.ts';
 import { withoutSidecars } from './checker-pod.ts';
 
 test('a hand-written sidecar is removed too, and its volume mounts the ConfigMap again', () => {

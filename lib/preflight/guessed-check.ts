@@ -7,8 +7,8 @@
  */
 
 import type { Checker } from '../../crds/preflight.ts';
-import { refusalIn } from '../kube/jobs.ts';
 import type { RevisionContent } from '../sources/content.ts';
+import { refusalIn } from '../workloads/jobs.ts';
 import { type Check, type CheckVerdict, PASSED } from './checker-job.ts';
 
 export type Guess = { readonly command: Checker; readonly stable: RevisionContent };

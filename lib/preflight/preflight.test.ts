@@ -7,10 +7,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { KubeError } from '../kube/errors.ts';
-import type { Pod } from '../kube/pods.ts';
 import { passingTime } from '../kube/testing/passing-time.ts';
-import { workloadId } from '../kube/workload-id.ts';
 import { contentOf } from '../sources/testing/a-store.ts';
+import type { Pod } from '../workloads/pods.ts';
+import { workloadId } from '../workloads/workload-id.ts';
 import { createChecks } from './preflight.ts';
 
 const COMMAND = { command: { command: ['nginx', '-t'] } };

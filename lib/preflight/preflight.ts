@@ -6,12 +6,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { keyOf } from '../kube/cache.ts';
-import { refusalIn } from '../kube/jobs.ts';
-import type { Pod } from '../kube/pods.ts';
 import { createQueue, type Time } from '../kube/queue.ts';
-import { workloadId } from '../kube/workload-id.ts';
 import type { Log } from '../process/process.ts';
 import type { RevisionContent } from '../sources/content.ts';
+import { refusalIn } from '../workloads/jobs.ts';
+import type { Pod } from '../workloads/pods.ts';
+import { workloadId } from '../workloads/workload-id.ts';
 import {
   type Check,
   type CheckClient,

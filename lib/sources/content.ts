@@ -5,10 +5,10 @@
 
 import { createHash, createHmac, hash, randomBytes } from 'node:crypto';
 import { getOrCreate, type Kube, pathOf, SECRETS } from '../kube/client.ts';
-import { MANAGED_BY, shortHash } from '../kube/pod-marks.ts';
 import type { Revision } from '../model/situation.ts';
 import { type Assign, contentOf, type FileEntry, type SourcePath } from '../protocol/protocol.ts';
 import { Problem } from '../text/problem.ts';
+import { MANAGED_BY, shortHash } from '../workloads/pod-marks.ts';
 
 export type SourceKind = 'ConfigMap' | 'Secret';
 

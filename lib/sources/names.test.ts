@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { stripTemplate, type Template } from '../kube/templates.ts';
-import { workloadId } from '../kube/workload-id.ts';
+import { stripTemplate, type Template } from '../workloads/templates.ts';
+import { workloadId } from '../workloads/workload-id.ts';
 import { followNames, type Names } from './names.ts';
 
 const [OLD, NEW] = ['web-7c8d9bk4t2', 'web-g5h6f2m9t8'];

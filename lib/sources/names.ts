@@ -7,7 +7,7 @@
 
 import type { Memory } from '../../crds/memory.ts';
 import { type Source, type Sourced, sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
-import type { Template } from '../kube/templates.ts';
+import type { Template } from '../workloads/templates.ts';
 
 /**
  * By source, such as `ConfigMap/web`: its objects, such as `ConfigMap/web-7c8d9bk4t2`. The first

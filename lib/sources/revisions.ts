@@ -12,9 +12,9 @@ import type { RevokedSecret } from '../../crds/memory.ts';
 import { MAX_WATCH_LAG_MS } from '../kube/cache.ts';
 import type { Kube } from '../kube/client.ts';
 import { isKube, KubeError } from '../kube/errors.ts';
-import { MANAGED_BY, PIN_SUFFIX, shortHash } from '../kube/pod-marks.ts';
 import { createExpiring } from '../limits/limiters.ts';
 import { Problem } from '../text/problem.ts';
+import { MANAGED_BY, PIN_SUFFIX, shortHash } from '../workloads/pod-marks.ts';
 import {
   createWeakCache,
   type DigestKeys,

@@ -7,8 +7,8 @@ import { CHANGE, CHANGE_MAX, URGENT } from '../../crds/names.ts';
 import { type Source, withoutHash } from '../../crds/source.ts';
 import { namespaceOf } from '../kube/cache.ts';
 import type { Kube, Labels } from '../kube/client.ts';
-import { shortHash } from '../kube/pod-marks.ts';
 import { cut } from '../text/cut.ts';
+import { shortHash } from '../workloads/pod-marks.ts';
 import type { SourceFile } from './content.ts';
 import {
   editorOf,

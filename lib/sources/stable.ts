@@ -7,8 +7,8 @@
 import type { Source } from '../../crds/source.ts';
 import type { Kube, Labels } from '../kube/client.ts';
 import { isRefused } from '../kube/errors.ts';
-import { POLICY_LABEL } from '../kube/pod-marks.ts';
 import { Problem } from '../text/problem.ts';
+import { POLICY_LABEL } from '../workloads/pod-marks.ts';
 import {
   type DigestKeys,
   digestOf,

@@ -1,10 +1,10 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Autoscaler, LimitRange } from '../../lib/kube/namespace-limits.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import type { Store } from '../../lib/kube/reflector.ts';
 import type { Expiring } from '../../lib/limits/limiters.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { Seen } from '../../lib/protocol/protocol.ts';
+import type { Autoscaler, LimitRange } from '../../lib/workloads/namespace-limits.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Link } from '../link/link.ts';
 import type { Fleets } from '../observe/policies/fleets.ts';
 import type { Metrics } from '../report/metrics/registry.ts';

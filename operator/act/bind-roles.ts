@@ -3,16 +3,16 @@
  * They let the operator read Secrets and logs, and the ExternalConfig controller write its targets.
  */
 
-import { type KubeObject, pathIn, pathOf } from '../../lib/kube/client.ts';
-import { isKube, isRefused, nullIf } from '../../lib/kube/errors.ts';
-import { createQueue, SLOW_TURNS } from '../../lib/kube/queue.ts';
 import {
   type BoundRole,
   buildRoleBinding,
   CLUSTER_ROLES,
   ROLE_BINDINGS,
   type RoleBinding,
-} from '../../lib/kube/role-bindings.ts';
+} from '../../lib/access/role-bindings.ts';
+import { type KubeObject, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { isKube, isRefused, nullIf } from '../../lib/kube/errors.ts';
+import { createQueue, SLOW_TURNS } from '../../lib/kube/queue.ts';
 import { findStillLeaving, planRoleBinding } from '../../lib/policy/plan-role-binding.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { addedLabels } from '../../lib/sources/source-kinds.ts';

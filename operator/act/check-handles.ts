@@ -3,9 +3,9 @@
 import { targetContainer } from '../../crds/handles/handle.ts';
 import type { Command } from '../../crds/handles/handle-kind.ts';
 import { listCommands } from '../../crds/reload-policy.ts';
-import { listAppNames, type Pod } from '../../lib/kube/pods.ts';
 import type { Millis, Uid } from '../../lib/model/situation.ts';
 import { type Check, digestHandle } from '../../lib/protocol/protocol.ts';
+import { listAppNames, type Pod } from '../../lib/workloads/pods.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { ActContext } from './act-context.ts';
 import { appOf, handleOf } from './publish.ts';

@@ -9,10 +9,10 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
-import { workloadId } from '../../lib/kube/workload-id.ts';
-import type { Workload } from '../../lib/kube/workloads.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
+import { workloadId } from '../../lib/workloads/workload-id.ts';
+import type { Workload } from '../../lib/workloads/workloads.ts';
 import type { ActContext } from './act-context.ts';
 import { createDetached } from './detached-queue.ts';
 

@@ -7,11 +7,11 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason, hasReasonOfKind, isLeaving, replacingPolicy } from '../../lib/inject/claim.ts';
 import { findByName, type Kube, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
-import { DETACHED_PREFIX, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
-import { isAvailable, type Pod } from '../../lib/kube/pods.ts';
 import { createQueue, SLOW_TURNS, type Time } from '../../lib/kube/queue.ts';
-import { selects } from '../../lib/kube/selector.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
+import { DETACHED_PREFIX, TEMPLATE_HASH } from '../../lib/workloads/pod-marks.ts';
+import { isAvailable, type Pod } from '../../lib/workloads/pods.ts';
+import { selects } from '../../lib/workloads/selector.ts';
 import { isAlive, isTargetPod } from '../observe/pods/selected-pods.ts';
 import { templateOfPod } from '../observe/workloads/observe-workloads.ts';
 import { fateOfDetached } from '../plan/move/index.ts';

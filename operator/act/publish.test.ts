@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { digestCommand } from '../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import type { Progress } from '../../lib/model/situation.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
+import { digestCommand } from '../../lib/workloads/pod-marks.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Assignment } from '../link/roster.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { ActContext } from './act-context.ts';

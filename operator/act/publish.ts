@@ -10,9 +10,6 @@ import { millis } from '../../crds/duration.ts';
 import { checkOf, handleToWire, targetContainer } from '../../crds/handles/handle.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
-import type { Container } from '../../lib/kube/containers.ts';
-import { digestCommand } from '../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import type { Plan } from '../../lib/model/situation.ts';
 import {
   type Assign,
@@ -28,6 +25,9 @@ import {
   type RevisionContent,
   sizeOf,
 } from '../../lib/sources/content.ts';
+import type { Container } from '../../lib/workloads/containers.ts';
+import { digestCommand } from '../../lib/workloads/pod-marks.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Observed } from '../observe/observe.ts';
 import { isYetToBeReady } from '../plan/pods/index.ts';
 import type { ActContext } from './act-context.ts';

@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeError } from '../../lib/kube/errors.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
-import { workloadId } from '../../lib/kube/workload-id.ts';
 import type { Progress, Restarts } from '../../lib/model/situation.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
+import { workloadId } from '../../lib/workloads/workload-id.ts';
 import type { Observed } from '../observe/observe.ts';
 import { type Context, createLeaderCache } from '../runtime/context.ts';
 import { restart } from './restart.ts';

@@ -16,13 +16,13 @@ import {
   pathOf,
 } from '../../lib/kube/client.ts';
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
-import { messageForUser } from '../../lib/kube/jobs.ts';
-import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
-import { matches } from '../../lib/kube/selector.ts';
 import type { CallOptions } from '../../lib/kube/transport.ts';
-import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
 import type { Millis, Plan, Restarts } from '../../lib/model/situation.ts';
+import { messageForUser } from '../../lib/workloads/jobs.ts';
+import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/workloads/pod-marks.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
+import { matches } from '../../lib/workloads/selector.ts';
+import { ownsPodsDirectly } from '../../lib/workloads/workload-id.ts';
 import type { Observed } from '../observe/observe.ts';
 import { hidesRotations } from '../observe/revisions/unedited-secrets.ts';
 import type { ActContext } from './act-context.ts';

@@ -2,9 +2,9 @@
  * Collects what the messages say about the last rollout: what it changes, and which probe failed.
  */
 
-import type { FailedProbe } from '../../lib/kube/failed-probe.ts';
 import type { Millis, Progress } from '../../lib/model/situation.ts';
 import { type RolloutNotes, summarizeChange } from '../../lib/policy/prose.ts';
+import type { FailedProbe } from '../../lib/workloads/failed-probe.ts';
 import type { Observed } from '../observe/observe.ts';
 
 export type ProbeLookup = {

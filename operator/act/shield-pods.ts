@@ -8,9 +8,9 @@
 
 import { PODS, pathOf } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { REFUSED_ANNOTATION } from '../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import type { Millis, Plan } from '../../lib/model/situation.ts';
+import { REFUSED_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { ActContext } from './act-context.ts';
 

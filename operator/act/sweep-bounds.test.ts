@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
-import { parseBound } from '../../lib/kube/replica-sets.ts';
-import type { Template } from '../../lib/kube/templates.ts';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
-import { workloadId } from '../../lib/kube/workload-id.ts';
+import { parseBound } from '../../lib/workloads/replica-sets.ts';
+import type { Template } from '../../lib/workloads/templates.ts';
+import { workloadId } from '../../lib/workloads/workload-id.ts';
 import type { ActContext } from './act-context.ts';
 import { sweepBounds } from './sweep-bounds.ts';
 import { wakeControllers } from './wake-controllers.ts';

@@ -6,13 +6,13 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy } from '../../lib/inject/claim.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import { BY_NAMESPACE, createQueue, type Queue, type Time } from '../../lib/kube/queue.ts';
-import { removeBound } from '../../lib/kube/replica-sets.ts';
-import type { Template } from '../../lib/kube/templates.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { findStoredHold } from '../../lib/policy/stored-holds.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
+import { removeBound } from '../../lib/workloads/replica-sets.ts';
+import type { Template } from '../../lib/workloads/templates.ts';
 import { isWebhookAway } from '../observe/installation/observe-webhook.ts';
 import type { ActContext } from './act-context.ts';
 import { writeShield } from './shield-pods.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
 import type { Seen } from '../../lib/protocol/protocol.ts';
 import { pathOfSource, type RevisionContent } from '../../lib/sources/content.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
+import { GENERATED_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { createDigestReader } from '../../sidecar/files/mounted-sources.ts';
 import { parseOperatorFrame } from '../../sidecar/link/operator-frames.ts';
 import { mountedSources } from '../../sidecar/testing/volume.ts';

@@ -6,11 +6,11 @@
  */
 
 import { PODS, pathOf } from '../../lib/kube/client.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import { BY_NAMESPACE, createQueue, type Queue, type Time } from '../../lib/kube/queue.ts';
-import { ownsPodsDirectly } from '../../lib/kube/workload-id.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { policyWithUid } from '../../lib/policy/read-policy.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
+import { ownsPodsDirectly } from '../../lib/workloads/workload-id.ts';
 import type { ActContext } from './act-context.ts';
 
 /** Nothing reads this annotation. */

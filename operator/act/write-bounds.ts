@@ -7,15 +7,15 @@
 import jsonPatch from 'fast-json-patch';
 import { pathOf } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
+import type { Plan, SetChange, Situation } from '../../lib/model/situation.ts';
 import {
   BOUND_LABEL,
   formatBound,
   REPLICA_SETS,
   SET_ANNOTATIONS,
-} from '../../lib/kube/replica-sets.ts';
-import type { Template } from '../../lib/kube/templates.ts';
-import type { Workload } from '../../lib/kube/workloads.ts';
-import type { Plan, SetChange, Situation } from '../../lib/model/situation.ts';
+} from '../../lib/workloads/replica-sets.ts';
+import type { Template } from '../../lib/workloads/templates.ts';
+import type { Workload } from '../../lib/workloads/workloads.ts';
 import type { Observed } from '../observe/observe.ts';
 import { sizeSets } from '../plan/move/index.ts';
 import { viewOf } from '../plan/steps/index.ts';

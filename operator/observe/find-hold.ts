@@ -5,11 +5,11 @@
 
 import { findCheckCommand } from '../../lib/delivery/delivery-fields.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
 import { containsContent } from '../../lib/sources/content.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 import { choosePreflight } from '../plan/holds/index.ts';
 import { findExclusion, missingOptIn } from './installation/rights.ts';
 import type { ObserveContext } from './observe-context.ts';

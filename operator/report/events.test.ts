@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
-import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type { Acknowledged, Progress } from '../../lib/model/situation.ts';
+import { type RawPod, stripPod } from '../../lib/workloads/pods.ts';
 import { emitLeftOut, transitionsOf } from './events.ts';
 
 const rolling: Progress = { ...INITIAL_PROGRESS, rollout: 1, stable: 'r1', candidate: 'r2' };

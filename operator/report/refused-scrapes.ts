@@ -5,8 +5,8 @@
 
 import { SCRAPE_REFUSED, SCRAPE_REPORT_MS } from '../../lib/http/metrics-token.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import { emitEvent } from '../../lib/kube/kube-events.ts';
 import type { Log } from '../../lib/process/process.ts';
+import { emitEvent } from '../../lib/workloads/kube-events.ts';
 
 type Reporter = {
   readonly kube: Pick<Kube, 'create'>;

@@ -1,8 +1,8 @@
 import type { Kube, Labels } from '../../lib/kube/client.ts';
-import type { Quota } from '../../lib/kube/namespace-limits.ts';
 import type { Expiring } from '../../lib/limits/limiters.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { SourceKind } from '../../lib/sources/content.ts';
+import type { Quota } from '../../lib/workloads/namespace-limits.ts';
 import type { ObserveCache, ObserveContext } from '../observe/observe-context.ts';
 import type { FailedLog, PodsOnCandidate } from './history/reload-status.ts';
 

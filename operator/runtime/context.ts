@@ -2,11 +2,11 @@
 
 import type { ReloadStatus } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { AppLog } from '../../lib/kube/pod-log.ts';
 import { createExpiring } from '../../lib/limits/limiters.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { KnownWindows } from '../../lib/policy/planned-policy.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
+import type { AppLog } from '../../lib/workloads/pod-log.ts';
 import type { ActContext, SeenContents } from '../act/act-context.ts';
 import type { ProbeLookup } from '../act/rollout-notes.ts';
 import type { Fleets } from '../observe/policies/fleets.ts';

@@ -1,12 +1,12 @@
 /** The third step of a reconcile: it stores all that has to exist before the status is written. */
 
 import { alwaysReplacesPods } from '../../lib/inject/claim.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import { hasLeftPods, INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import type { Millis, Plan, Progress, Source } from '../../lib/model/situation.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { isDropped } from '../../lib/sources/revisions.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Observed } from '../observe/observe.ts';
 import { plan } from '../plan/steps/index.ts';
 import { copyNames } from '../report/history/copy-references.ts';

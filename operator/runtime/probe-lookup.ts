@@ -4,9 +4,9 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type FailedProbe, readFailedProbe } from '../../lib/kube/failed-probe.ts';
 import { isHealthFailure } from '../../lib/model/reasons.ts';
 import type { Millis, Progress } from '../../lib/model/situation.ts';
+import { type FailedProbe, readFailedProbe } from '../../lib/workloads/failed-probe.ts';
 import type { ProbeLookup } from '../act/rollout-notes.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Context } from './context.ts';

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { workloadId } from '../../lib/kube/workload-id.ts';
 import type { RevisionContent, SourceKind } from '../../lib/sources/content.ts';
 import { pinnedName } from '../../lib/sources/revisions.ts';
 import { contentOf } from '../../lib/sources/testing/a-store.ts';
+import { workloadId } from '../../lib/workloads/workload-id.ts';
 import { observe } from '../observe/observe.ts';
 import { NOW, REVERTED, setUp, statusEntryOf } from './testing/a-leader.ts';
 

@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { readConfigShape } from '../../lib/delivery/config-shape.ts';
-import { GENERATED_LABEL } from '../../lib/kube/pod-marks.ts';
-import { workloadId } from '../../lib/kube/workload-id.ts';
+import { GENERATED_LABEL } from '../../lib/workloads/pod-marks.ts';
+import { workloadId } from '../../lib/workloads/workload-id.ts';
 import { NOW, REVERTED, r1, r2, setUp, statusEntryOf } from './testing/a-leader.ts';
 
 const owner = workloadId('StatefulSet', 'web');

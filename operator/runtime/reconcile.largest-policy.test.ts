@@ -11,10 +11,6 @@ import { expression, isSlowToCompile } from '../../crds/re2.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { expressionOf } from '../../lib/gates/http/http.ts';
-import { stripBudget } from '../../lib/kube/namespace-limits.ts';
-import { type RawPod, stripPod } from '../../lib/kube/pods.ts';
-import type { Selector } from '../../lib/kube/selector.ts';
-import { stripWorkload } from '../../lib/kube/workloads.ts';
 import { lastReloadOf, MAX_RELOADS, reloadsOf } from '../../lib/policy/policy-reloads.ts';
 import {
   MAX_CONDITIONS,
@@ -26,6 +22,10 @@ import { sourceReader } from '../../lib/sources/read.ts';
 import { MAX_KEYS } from '../../lib/sources/source-kinds.ts';
 import { firstLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { stripBudget } from '../../lib/workloads/namespace-limits.ts';
+import { type RawPod, stripPod } from '../../lib/workloads/pods.ts';
+import type { Selector } from '../../lib/workloads/selector.ts';
+import { stripWorkload } from '../../lib/workloads/workloads.ts';
 import { budgetsOver } from '../observe/pods/selected-pods.ts';
 import { findConflict } from '../observe/policies/other-policies.ts';
 import { aPolicy } from '../report/history/testing/a-shop.ts';

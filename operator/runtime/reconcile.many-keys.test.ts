@@ -5,10 +5,10 @@ import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { readConfigShape } from '../../lib/delivery/config-shape.ts';
 import { volumeSizeMib } from '../../lib/inject/sidecar-resources.ts';
-import { SIDECAR_CONTAINER } from '../../lib/kube/pod-marks.ts';
-import { workloadId } from '../../lib/kube/workload-id.ts';
 import { type RevisionContent, revisionOf } from '../../lib/sources/content.ts';
 import { sourceOf } from '../../lib/sources/testing/a-store.ts';
+import { SIDECAR_CONTAINER } from '../../lib/workloads/pod-marks.ts';
+import { workloadId } from '../../lib/workloads/workload-id.ts';
 import { findLargeEdit, sayNoRoom } from '../observe/pods/small-volumes.ts';
 import { NOW, REVERTED, r1, setUp, statusEntryOf } from './testing/a-leader.ts';
 

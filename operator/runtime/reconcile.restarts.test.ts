@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DELIVERY_ANNOTATION } from '../../lib/kube/pod-marks.ts';
+import { DELIVERY_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import { createApp } from './testing/an-app.ts';
 
 const VARIABLES = { volumeMounts: [], envFrom: [{ configMapRef: { name: 'web' } }] };

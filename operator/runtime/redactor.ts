@@ -4,12 +4,12 @@
  * or reported.
  */
 
-import { hasSecret } from '../../lib/kube/pod-spec.ts';
-import type { Pod } from '../../lib/kube/pods.ts';
 import { createBuckets } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { mayQuote } from '../../lib/text/one-line.ts';
 import { withoutMarks, withoutQuotes } from '../../lib/text/quote.ts';
+import { hasSecret } from '../../lib/workloads/pod-spec.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Watches } from './watches/watches.ts';
 
 /**

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import jsonPatch, { type Operation } from 'fast-json-patch';
 import { z } from 'zod';
-import { PROBE_ANSWER, PROBE_LABEL, type ProbeTarget } from '../../lib/kube/webhook-probe.ts';
+import { PROBE_ANSWER, PROBE_LABEL, type ProbeTarget } from '../../lib/access/webhook-probe.ts';
 import { cut } from '../../lib/text/cut.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import { Problem } from '../../lib/text/problem.ts';

@@ -6,9 +6,9 @@
 
 import { identify } from '../../lib/inject/claim.ts';
 import { type Kube, type KubeObject, pathOf } from '../../lib/kube/client.ts';
-import type { Autoscaler } from '../../lib/kube/namespace-limits.ts';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
-import { readSidecarShare } from '../../lib/kube/sidecar-share.ts';
+import type { Autoscaler } from '../../lib/workloads/namespace-limits.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
+import { readSidecarShare } from '../../lib/workloads/sidecar-share.ts';
 
 /** `pod` has its sidecars. */
 export type AwaitsAutoscaler = (namespace: string, pod: PodManifest) => Promise<boolean>;

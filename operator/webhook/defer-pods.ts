@@ -7,12 +7,12 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { identify } from '../../lib/inject/claim.ts';
-import { withoutAdditions } from '../../lib/kube/pod-additions.ts';
-import { controllerUid } from '../../lib/kube/pod-marks.ts';
-import { configIn, type PodManifest } from '../../lib/kube/pod-spec.ts';
-import { selects } from '../../lib/kube/selector.ts';
 import { createExpiring, createReadCache } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
+import { withoutAdditions } from '../../lib/workloads/pod-additions.ts';
+import { controllerUid } from '../../lib/workloads/pod-marks.ts';
+import { configIn, type PodManifest } from '../../lib/workloads/pod-spec.ts';
+import { selects } from '../../lib/workloads/selector.ts';
 import { awaitsFirstReconcile } from './find-policies.ts';
 import { ANSWER_MS, type AskDefer, DeferQuestion } from './slots/ask-slot.ts';
 

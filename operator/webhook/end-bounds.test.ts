@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BOUND_LABEL } from '../../lib/kube/replica-sets.ts';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
 import { OUTAGE_AFTER_MS } from '../../lib/policy/stored-holds.ts';
+import { BOUND_LABEL } from '../../lib/workloads/replica-sets.ts';
 import { endBounds } from './end-bounds.ts';
 
 test('without a leader, a bound is removed although writes hang in another namespace', async () => {

@@ -9,10 +9,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy } from '../../lib/inject/claim.ts';
 import { type Kube, type KubeObject, listInPages, pathIn } from '../../lib/kube/client.ts';
-import { controllerIn } from '../../lib/kube/pod-marks.ts';
 import { BY_NAMESPACE, createQueue, type Queue, type Time } from '../../lib/kube/queue.ts';
-import { BOUND_LABEL, parseBound, REPLICA_SETS, removeBound } from '../../lib/kube/replica-sets.ts';
-import { workloadId } from '../../lib/kube/workload-id.ts';
 import {
   findStoredHold,
   hasExpired,
@@ -21,6 +18,14 @@ import {
   type StoredHold,
 } from '../../lib/policy/stored-holds.ts';
 import type { Log } from '../../lib/process/process.ts';
+import { controllerIn } from '../../lib/workloads/pod-marks.ts';
+import {
+  BOUND_LABEL,
+  parseBound,
+  REPLICA_SETS,
+  removeBound,
+} from '../../lib/workloads/replica-sets.ts';
+import { workloadId } from '../../lib/workloads/workload-id.ts';
 import { endDetachedAtZero, findUnfinishedNamespaces } from './end-detached.ts';
 import { blocksScaleUp, isAtZero, readOwner, readSets } from './read-owner.ts';
 import { type AskFailing, isReportedFailing, policyUidIn } from './slots/ask-slot.ts';

@@ -13,9 +13,9 @@ import {
   pathIn,
   pathOf,
 } from '../../lib/kube/client.ts';
-import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
-import { ownerOf } from '../../lib/kube/pod-owner.ts';
 import type { Log } from '../../lib/process/process.ts';
+import { TEMPLATE_HASH } from '../../lib/workloads/pod-marks.ts';
+import { ownerOf } from '../../lib/workloads/pod-owner.ts';
 import { readOwner } from './read-owner.ts';
 
 type Tools = {

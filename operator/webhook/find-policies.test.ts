@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { createBoundedWait, createPolicyFinder } from './find-policies.ts';
 
 const policy = aPolicy({

@@ -5,14 +5,14 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { alwaysReplacesPods, identify, policiesSelecting } from '../../lib/inject/claim.ts';
-import { ARGO_HASH_LABEL } from '../../lib/kube/argo-rollouts.ts';
-import { withoutAdditions } from '../../lib/kube/pod-additions.ts';
-import { isJob } from '../../lib/kube/pod-config.ts';
-import { TEMPLATE_HASH } from '../../lib/kube/pod-marks.ts';
-import { configIn, type PodManifest } from '../../lib/kube/pod-spec.ts';
 import { createBucket, createExpiring, createLimiter } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { copyOf } from '../../lib/text/cut.ts';
+import { ARGO_HASH_LABEL } from '../../lib/workloads/argo-rollouts.ts';
+import { withoutAdditions } from '../../lib/workloads/pod-additions.ts';
+import { isJob } from '../../lib/workloads/pod-config.ts';
+import { TEMPLATE_HASH } from '../../lib/workloads/pod-marks.ts';
+import { configIn, type PodManifest } from '../../lib/workloads/pod-spec.ts';
 
 /**
  * Finds the policies of a new pod's namespace. With `isHurried`, it answers at once from the watch.

@@ -12,10 +12,10 @@ import jsonPatch from 'fast-json-patch';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import { REFUSED_ANNOTATION } from '../../lib/kube/pod-marks.ts';
-import { BOUND_LABEL, SET_ANNOTATIONS } from '../../lib/kube/replica-sets.ts';
-import { digestTemplate } from '../../lib/kube/template-digests.ts';
 import { HOLD_LEASE_MS } from '../../lib/policy/stored-holds.ts';
+import { REFUSED_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
+import { BOUND_LABEL, SET_ANNOTATIONS } from '../../lib/workloads/replica-sets.ts';
+import { digestTemplate } from '../../lib/workloads/template-digests.ts';
 import { endBounds } from './end-bounds.ts';
 import { createHolding } from './hold-workloads.ts';
 

@@ -15,14 +15,19 @@ import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy, hasReason, identify } from '../../lib/inject/claim.ts';
 import { findTrueCondition, type Kube } from '../../lib/kube/client.ts';
-import { controllerUid, REFUSED_ANNOTATION } from '../../lib/kube/pod-marks.ts';
-import type { RawPod } from '../../lib/kube/pods.ts';
-import { BOUND_LABEL, boundedSize, formatBound, isFloor } from '../../lib/kube/replica-sets.ts';
-import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/templates.ts';
-import { ownsPodsDirectly, type WorkloadId } from '../../lib/kube/workload-id.ts';
 import type { Bound } from '../../lib/model/situation.ts';
 import { findStoredHold, hasExpired, holdsTemplate } from '../../lib/policy/stored-holds.ts';
 import { parseJson } from '../../lib/text/json.ts';
+import { controllerUid, REFUSED_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
+import type { RawPod } from '../../lib/workloads/pods.ts';
+import {
+  BOUND_LABEL,
+  boundedSize,
+  formatBound,
+  isFloor,
+} from '../../lib/workloads/replica-sets.ts';
+import { type RawTemplate, stripTemplate, type Template } from '../../lib/workloads/templates.ts';
+import { ownsPodsDirectly, type WorkloadId } from '../../lib/workloads/workload-id.ts';
 import { buildResponse, patchOf, type ReviewReply } from './admission-review.ts';
 import { blocksScaleUp, isAtZero, readOwner, readReplacingOwner, readSets } from './read-owner.ts';
 import { type AskFailing, type AskHold, isReportedFailing } from './slots/ask-slot.ts';

@@ -4,9 +4,9 @@
  */
 
 import { createHmac, createPrivateKey, X509Certificate } from 'node:crypto';
+import { decodeSecret, type Secret, type SecretTexts } from '../../lib/access/secret-keys.ts';
 import { type Kube, type KubeObject, pathIn, SECRETS } from '../../lib/kube/client.ts';
 import { reflect } from '../../lib/kube/reflector.ts';
-import { decodeSecret, type Secret, type SecretTexts } from '../../lib/kube/secret-keys.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Log } from '../../lib/process/process.ts';
 

@@ -2,7 +2,7 @@
  * Shrinks the managedFields of a review before it is parsed, because they are larger than the pod.
  */
 
-import { AUTHORSHIP_KEYS } from '../../lib/kube/pod-additions.ts';
+import { AUTHORSHIP_KEYS } from '../../lib/workloads/pod-additions.ts';
 
 /** This cannot match inside a JSON string, where each quote has a backslash before it. */
 const LIST_START = Buffer.from('"managedFields":[');

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { createPinning } from './pinning.ts';
 import type { SlotQuestion } from './slots/ask-slot.ts';
 

@@ -15,13 +15,13 @@ import {
   REVISION_ANNOTATION,
   withoutRenewed,
 } from '../../lib/inject/pin.ts';
-import { withoutAdditions } from '../../lib/kube/pod-additions.ts';
-import { controllerUid, SLOT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
-import { type PodManifest, referencesIn } from '../../lib/kube/pod-spec.ts';
-import { templateOf } from '../../lib/kube/templates.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { withoutAdditions } from '../../lib/workloads/pod-additions.ts';
+import { controllerUid, SLOT_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
+import { type PodManifest, referencesIn } from '../../lib/workloads/pod-spec.ts';
+import { templateOf } from '../../lib/workloads/templates.ts';
 import { startWithoutLeader } from '../plan/releases/index.ts';
 import {
   ANSWER_MS,

@@ -3,18 +3,18 @@
  */
 
 import { type Kube, type KubeObject, listInPages, pathIn, pathOf } from '../../lib/kube/client.ts';
-import { isFloor, REPLICA_SETS } from '../../lib/kube/replica-sets.ts';
-import { matchesNode } from '../../lib/kube/selector.ts';
-import { digestTemplate } from '../../lib/kube/template-digests.ts';
-import { type RawTemplate, stripTemplate, type Template } from '../../lib/kube/templates.ts';
-import type { WorkloadId } from '../../lib/kube/workload-id.ts';
+import { isFloor, REPLICA_SETS } from '../../lib/workloads/replica-sets.ts';
+import { matchesNode } from '../../lib/workloads/selector.ts';
+import { digestTemplate } from '../../lib/workloads/template-digests.ts';
+import { type RawTemplate, stripTemplate, type Template } from '../../lib/workloads/templates.ts';
+import type { WorkloadId } from '../../lib/workloads/workload-id.ts';
 import {
   BUILT_IN_WORKLOADS,
   isScaledAway,
   type RawWorkload,
   stripWorkload,
   type Workload,
-} from '../../lib/kube/workloads.ts';
+} from '../../lib/workloads/workloads.ts';
 
 type Reader = Pick<Kube, 'get'>;
 type Owned = { readonly namespace: string; readonly owner: WorkloadId };

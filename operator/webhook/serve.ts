@@ -7,14 +7,14 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import type { WebhookEntry } from '../../lib/access/webhook-entries.ts';
 import type { Limits } from '../../lib/http/connection-queue.ts';
 import { createListener } from '../../lib/http/listener.ts';
 import type { HttpReply } from '../../lib/http/request-head.ts';
-import { POD_TOO_LARGE_MESSAGE } from '../../lib/kube/pod-size.ts';
-import type { WebhookEntry } from '../../lib/kube/webhook-entries.ts';
 import { sizeOfJson } from '../../lib/limits/limiters.ts';
 import type { Serving } from '../../lib/pki/certificates.ts';
 import type { Clock } from '../../lib/process/process.ts';
+import { POD_TOO_LARGE_MESSAGE } from '../../lib/workloads/pod-size.ts';
 import { buildResponse, type ReviewReply } from './admission-review.ts';
 import { shrinkManagedFields } from './managed-fields.ts';
 

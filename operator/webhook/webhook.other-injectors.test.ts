@@ -6,8 +6,8 @@ import jsonPatch, { type Operation } from 'fast-json-patch';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { answerIn, aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy, OPTIONS } from '../../lib/inject/testing/shapes.ts';
-import { LEFT_OUT_ANNOTATION } from '../../lib/kube/pod-marks.ts';
-import type { Container, PodManifest } from '../../lib/kube/pod-spec.ts';
+import { LEFT_OUT_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
+import type { Container, PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { shrinkManagedFields } from './managed-fields.ts';
 import { createWebhook } from './webhook.ts';
 

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import type { Injection } from '../../lib/inject/inject.ts';
 import { answerIn, aPod, aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
-import type { PodManifest } from '../../lib/kube/pod-spec.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import type { Pinning } from './pinning.ts';
 import { createWebhook } from './webhook.ts';
 

@@ -20,18 +20,18 @@ import { pinCronJobPod } from '../../lib/inject/cron-jobs.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
 import { hasInjectedSidecar, hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
 import { REVISION_ANNOTATION, withLiveBootstrap } from '../../lib/inject/pin.ts';
+import type { Log } from '../../lib/process/process.ts';
+import { cut } from '../../lib/text/cut.ts';
+import { escaped, firstLine } from '../../lib/text/one-line.ts';
+import { Problem } from '../../lib/text/problem.ts';
 import {
   INJECT_LABEL,
   LEFT_OUT_ANNOTATION,
   MAX_NAME_LENGTH,
   UNPINNABLE_ANNOTATION,
-} from '../../lib/kube/pod-marks.ts';
-import { isSpecTooLarge, TOO_LARGE_MESSAGE } from '../../lib/kube/pod-size.ts';
-import { type PodManifest } from '../../lib/kube/pod-spec.ts';
-import type { Log } from '../../lib/process/process.ts';
-import { cut } from '../../lib/text/cut.ts';
-import { escaped, firstLine } from '../../lib/text/one-line.ts';
-import { Problem } from '../../lib/text/problem.ts';
+} from '../../lib/workloads/pod-marks.ts';
+import { isSpecTooLarge, TOO_LARGE_MESSAGE } from '../../lib/workloads/pod-size.ts';
+import { type PodManifest } from '../../lib/workloads/pod-spec.ts';
 import {
   buildResponse,
   buildRetryResponse,

@@ -9,12 +9,12 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { Handle, handleToWire } from '../../crds/handles/handle.ts';
 import { aConfig, aPoller, aShop, CLOCK_WITHOUT_TIMEOUTS } from '../../external/testing/a-shop.ts';
+import { encodeSecret, SEND_TO } from '../../lib/access/secret-keys.ts';
 import type { GateContext, Outcome } from '../../lib/gates/gate.ts';
 import { mapGates } from '../../lib/gates/table.ts';
 import { aBake, podsAt } from '../../lib/gates/testing/a-bake.ts';
 import { createHttpClient } from '../../lib/http/http-client.ts';
 import { createTokenCache } from '../../lib/http/oauth2.ts';
-import { encodeSecret, SEND_TO } from '../../lib/kube/secret-keys.ts';
 import { readHandle, runnerFor } from '../../sidecar/handles/index.ts';
 import type { HandleContext } from '../../sidecar/handles/kind.ts';
 

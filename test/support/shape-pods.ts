@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { shownBy } from '../../lib/inject/filled-volumes.ts';
 import type { Shape } from '../../lib/inject/testing/shapes.ts';
-import type { Container, Mount, PodManifest } from '../../lib/kube/pod-spec.ts';
+import type { Container, Mount, PodManifest } from '../../lib/workloads/pod-spec.ts';
 
 const APP = readFileSync(`${import.meta.dirname}/reading-app.ts`, 'utf8');
 

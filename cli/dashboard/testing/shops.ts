@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import { SLOT_ANNOTATION } from '../../../lib/kube/pod-marks.ts';
+import { SLOT_ANNOTATION } from '../../../lib/workloads/pod-marks.ts';
 import { aPolicy, aReload, CANDIDATE, healthy, rolling, STABLE } from '../../testing/objects.ts';
 import { type Api, aLog, aPod, apiWith } from './api.ts';
 

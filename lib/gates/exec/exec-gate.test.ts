@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { commandOfGate } from '../../../crds/gates/exec.ts';
-import { digestCommand } from '../../kube/pod-marks.ts';
+import { digestCommand } from '../../workloads/pod-marks.ts';
 import type { Bake, GateContext } from '../gate.ts';
 import { aBake } from '../testing/a-bake.ts';
 import { exec } from './exec-gate.ts';

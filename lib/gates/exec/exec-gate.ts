@@ -7,8 +7,8 @@ import pLimit from 'p-limit';
 import { millis } from '../../../crds/duration.ts';
 import { commandOfGate, type ExecSpec } from '../../../crds/gates/exec.ts';
 import { sidecarOf } from '../../inject/claim.ts';
-import { digestCommand } from '../../kube/pod-marks.ts';
 import { cut } from '../../text/cut.ts';
+import { digestCommand } from '../../workloads/pod-marks.ts';
 import {
   type Bake,
   type GateContext,

@@ -16,6 +16,7 @@ import { millis } from '../../../crds/duration.ts';
 import type { HttpSpec } from '../../../crds/gates/http.ts';
 import { isSlowToCompile } from '../../../crds/re2.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { readKeys } from '../../access/secret-keys.ts';
 import { tlsFor } from '../../http/auth-headers.ts';
 import {
   checkAnswer,
@@ -26,11 +27,10 @@ import {
 import { type InTurn, loadCa, originAt } from '../../http/http-client.ts';
 import { createTokenCache, type TokenCache } from '../../http/oauth2.ts';
 import { readLogin } from '../../http/read-login.ts';
-import { hasSecret } from '../../kube/pod-spec.ts';
-import { readKeys } from '../../kube/secret-keys.ts';
 import { cut } from '../../text/cut.ts';
 import { mayQuote, reasonOf } from '../../text/one-line.ts';
 import { Problem } from '../../text/problem.ts';
+import { hasSecret } from '../../workloads/pod-spec.ts';
 import {
   type Gate,
   type GateContext,

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { KubeError } from '../../kube/errors.ts';
-import type { Job } from '../../kube/jobs.ts';
+import type { Job } from '../../workloads/jobs.ts';
 import { aBake, podsAt } from '../testing/a-bake.ts';
 import { jobGate } from './job.ts';
 

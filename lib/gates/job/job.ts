@@ -6,6 +6,8 @@ import type { JobSpec } from '../../../crds/gates/job.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { type Labels, pathIn, pathOf } from '../../kube/client.ts';
 import { KubeError } from '../../kube/errors.ts';
+import { isObject } from '../../text/json.ts';
+import { firstLine } from '../../text/one-line.ts';
 import {
   buildJobSpec,
   finalCondition,
@@ -18,11 +20,9 @@ import {
   removeJob,
   sayJobLogs,
   shortPolicyName,
-} from '../../kube/jobs.ts';
-import { MANAGED_BY, POLICY_LABEL, shortHash } from '../../kube/pod-marks.ts';
-import { selects } from '../../kube/selector.ts';
-import { isObject } from '../../text/json.ts';
-import { firstLine } from '../../text/one-line.ts';
+} from '../../workloads/jobs.ts';
+import { MANAGED_BY, POLICY_LABEL, shortHash } from '../../workloads/pod-marks.ts';
+import { selects } from '../../workloads/selector.ts';
 import {
   type Bake,
   type Gate,

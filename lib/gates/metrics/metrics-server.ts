@@ -4,12 +4,12 @@
  */
 
 import type { ServerAccess } from '../../../crds/gates/metrics.ts';
+import { readSecret, readSecretFor } from '../../access/secret-keys.ts';
 import { authorization } from '../../http/auth-headers.ts';
 import { type HttpAnswer, loadCa } from '../../http/http-client.ts';
 import { describeRejection } from '../../http/login.ts';
 import type { TokenCache } from '../../http/oauth2.ts';
 import { readLogin } from '../../http/read-login.ts';
-import { readSecret, readSecretFor } from '../../kube/secret-keys.ts';
 import { Problem } from '../../text/problem.ts';
 import { type GateContext, mistake, type Outcome } from '../gate.ts';
 

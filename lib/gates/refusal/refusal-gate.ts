@@ -7,8 +7,8 @@
 import { text } from 'node:stream/consumers';
 import type { RefusalSpec } from '../../../crds/gates/refusal.ts';
 import { isKube } from '../../kube/errors.ts';
-import { openLog, readStamp } from '../../kube/pod-log.ts';
 import { Problem } from '../../text/problem.ts';
+import { openLog, readStamp } from '../../workloads/pod-log.ts';
 import {
   type Gate,
   type GateContext,

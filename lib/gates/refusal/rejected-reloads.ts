@@ -9,9 +9,9 @@
 import { text } from 'node:stream/consumers';
 import { sidecarOf } from '../../inject/claim.ts';
 import { isKube } from '../../kube/errors.ts';
-import { openLog, readStamp, withoutStamp } from '../../kube/pod-log.ts';
 import type { ComparisonVerdict, Millis, Swap } from '../../model/situation.ts';
 import { isObject, parseJson } from '../../text/json.ts';
+import { openLog, readStamp, withoutStamp } from '../../workloads/pod-log.ts';
 import { appContainers, readManifest } from '../errors/pods/pod-sources.ts';
 import { RECOVERED } from '../errors/recovery.ts';
 import { type Bake, type Gate, type GateContext, notJudged } from '../gate.ts';

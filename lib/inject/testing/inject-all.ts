@@ -1,5 +1,5 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { PodManifest } from '../../kube/pod-spec.ts';
+import type { PodManifest } from '../../workloads/pod-spec.ts';
 import { type Injection, injectEach } from '../inject.ts';
 import type { InjectOptions } from '../sidecar-container.ts';
 

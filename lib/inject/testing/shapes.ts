@@ -8,7 +8,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
-import type { PodManifest } from '../../kube/pod-spec.ts';
+import type { PodManifest } from '../../workloads/pod-spec.ts';
 import type { Injection } from '../inject.ts';
 import { inject } from './inject-all.ts';
 

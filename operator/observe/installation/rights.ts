@@ -5,9 +5,9 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { type Source, sourcesOf } from '../../../crds/source.ts';
+import type { BoundRole } from '../../../lib/access/role-bindings.ts';
 import { isGenerated } from '../../../lib/inject/claim.ts';
-import { optInCommand, SECRETS_ADVICE, sayExcluded } from '../../../lib/kube/pod-marks.ts';
-import type { BoundRole } from '../../../lib/kube/role-bindings.ts';
+import { optInCommand, SECRETS_ADVICE, sayExcluded } from '../../../lib/workloads/pod-marks.ts';
 import { HOSTNAME } from '../pods/selected-pods.ts';
 
 /**

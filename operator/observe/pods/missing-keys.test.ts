@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { stripPod } from '../../../lib/kube/pods.ts';
 import { revisionOf } from '../../../lib/sources/content.ts';
+import { stripPod } from '../../../lib/workloads/pods.ts';
 import { withMissingKeys } from './missing-keys.ts';
 
 const digest = '0123456789abcdef';

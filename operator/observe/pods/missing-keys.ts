@@ -3,11 +3,11 @@
  * says only `ContainerCreating`, so the keys are compared here.
  */
 
-import { MAX_NAME_LENGTH } from '../../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import { pinnedName } from '../../../lib/sources/revisions.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
+import { MAX_NAME_LENGTH } from '../../../lib/workloads/pod-marks.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 
 /**
  * Sets the `trouble` of each such pod. A live source is not judged, because it can still get the

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { harmOfReplacing } from '../../../lib/delivery/choose-deliveries.ts';
-import { INJECT_LABEL } from '../../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import { workloadId } from '../../../lib/kube/workload-id.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
+import { INJECT_LABEL } from '../../../lib/workloads/pod-marks.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import { workloadId } from '../../../lib/workloads/workload-id.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { findPodsWithoutSidecar } from './missing-sidecars.ts';
 
 const policy = {

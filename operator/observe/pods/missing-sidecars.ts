@@ -6,11 +6,11 @@
 
 import { listCommands, type ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { alwaysReplacesPods, sidecarOf } from '../../../lib/inject/claim.ts';
-import { digestCommand, hasOptedIn } from '../../../lib/kube/pod-marks.ts';
-import { listAppNames, type Pod } from '../../../lib/kube/pods.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
 import type { Harm } from '../../../lib/model/delivery.ts';
 import type { Uid } from '../../../lib/model/situation.ts';
+import { digestCommand, hasOptedIn } from '../../../lib/workloads/pod-marks.ts';
+import { listAppNames, type Pod } from '../../../lib/workloads/pods.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { templateOfPod } from '../workloads/observe-workloads.ts';
 import type { PodInput } from './restarting-pods.ts';
 import { whyWithoutSidecar } from './selected-pods.ts';

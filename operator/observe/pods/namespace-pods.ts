@@ -2,9 +2,9 @@
  * Describes the pods that a crashing canary may be waiting for: see plan/waves/early-refusal.ts.
  */
 
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { NamespacePod } from '../../../lib/model/pod.ts';
 import type { Millis, Situation, TargetPod } from '../../../lib/model/situation.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 
 export function describeNamespacePods(
   targets: readonly TargetPod[],

@@ -4,8 +4,6 @@ import { commandOf, confirmsEdits, targetContainer } from '../../../crds/handles
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { parseSourceKey } from '../../../crds/source.ts';
 import { isGenerated, mayReplacePods, ownedBy } from '../../../lib/inject/claim.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
 import { HARMS, type Harm } from '../../../lib/model/delivery.ts';
 import type {
   Millis,
@@ -21,6 +19,8 @@ import {
   type SourceContent,
 } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { mayLeaveNow } from '../../plan/holds/index.ts';
 import { addsSidecarsNow } from '../../plan/move/index.ts';
 import { isReleased, listUnpassedTemplates } from '../../plan/releases/index.ts';

@@ -5,12 +5,12 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { alwaysReplacesPods, isForOtherOwner, ownedBy } from '../../../lib/inject/claim.ts';
-import { EVENT_POLL_MS, lacksPods } from '../../../lib/kube/kube-events.ts';
-import { hasOptedIn, shortHash } from '../../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import { templateName } from '../../../lib/kube/templates.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
 import type { StartingPod, StartingWorkload, Starts } from '../../../lib/model/starts.ts';
+import { EVENT_POLL_MS, lacksPods } from '../../../lib/workloads/kube-events.ts';
+import { hasOptedIn, shortHash } from '../../../lib/workloads/pod-marks.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import { templateName } from '../../../lib/workloads/templates.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { newestTemplates, type Workloads } from '../workloads/observe-workloads.ts';
 import { isAlive } from './selected-pods.ts';

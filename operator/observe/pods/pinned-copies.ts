@@ -6,7 +6,6 @@
 
 import { hash } from 'node:crypto';
 import { parseSourceKey, sourcesOf } from '../../../crds/source.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import { needsSidecar } from '../../../lib/model/delivery.ts';
 import type { Uid } from '../../../lib/model/situation.ts';
 import {
@@ -23,6 +22,7 @@ import {
   pinPrefixOf,
   withoutDigest,
 } from '../../../lib/sources/revisions.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import type { Listed } from '../sources/observe-sources.ts';
 import { isOnlyPinned } from '../workloads/observe-deliveries.ts';

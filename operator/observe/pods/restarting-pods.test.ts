@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Pod, stripPod } from '../../../lib/kube/pods.ts';
+import { type Pod, stripPod } from '../../../lib/workloads/pods.ts';
 import { type PodInput, restartingPod } from './restarting-pods.ts';
 
 const INPUT: PodInput = {

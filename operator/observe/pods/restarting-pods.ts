@@ -5,12 +5,6 @@
  */
 
 import { MESSAGE_MAX } from '../../../crds/kind.ts';
-import type { Container } from '../../../lib/kube/containers.ts';
-import { hasOptedIn } from '../../../lib/kube/pod-marks.ts';
-import { hasSecret } from '../../../lib/kube/pod-spec.ts';
-import { isAvailable, type Pod } from '../../../lib/kube/pods.ts';
-import { templateName } from '../../../lib/kube/templates.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
 import { HARMS, type Harm } from '../../../lib/model/delivery.ts';
 import type {
   Millis,
@@ -27,6 +21,12 @@ import {
 } from '../../../lib/sources/content.ts';
 import { indexReferences, type SourceRef } from '../../../lib/sources/revisions.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
+import type { Container } from '../../../lib/workloads/containers.ts';
+import { hasOptedIn } from '../../../lib/workloads/pod-marks.ts';
+import { hasSecret } from '../../../lib/workloads/pod-spec.ts';
+import { isAvailable, type Pod } from '../../../lib/workloads/pods.ts';
+import { templateName } from '../../../lib/workloads/templates.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { isSince, mayReplaceDespite, RELEASE_STARTUP_MS } from '../../plan/pods/index.ts';
 import { listCanaryTemplates } from '../../plan/releases/index.ts';
 import { templateOfPod } from '../workloads/observe-workloads.ts';

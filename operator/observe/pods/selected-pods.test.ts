@@ -6,10 +6,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Container } from '../../../lib/kube/containers.ts';
-import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
-import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
+import type { Container } from '../../../lib/workloads/containers.ts';
+import { SIDECAR_CONTAINER } from '../../../lib/workloads/pod-marks.ts';
+import { type Pod, type RawPod, stripPod } from '../../../lib/workloads/pods.ts';
 import {
   budgetsOver,
   countJobPods,

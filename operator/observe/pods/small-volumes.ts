@@ -7,12 +7,12 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sidecarOf } from '../../../lib/inject/claim.ts';
 import { neededVolumeMib, volumeSizeMib } from '../../../lib/inject/sidecar-resources.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
 import { HARMS, type Harm } from '../../../lib/model/delivery.ts';
 import type { Owner, Uid } from '../../../lib/model/situation.ts';
 import { sentence } from '../../../lib/model/words.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 import type { Readings } from '../find-hold.ts';
 import { heldBy } from '../sources/edits.ts';
 import { isChangingTemplate } from '../workloads/observe-workloads.ts';

@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
 import { revisionOf } from '../../../lib/sources/content.ts';
+import { type Pod, type RawPod, stripPod } from '../../../lib/workloads/pods.ts';
 import { replacesNow } from '../../plan/move/index.ts';
 import { startReader } from './startup-keys.ts';
 

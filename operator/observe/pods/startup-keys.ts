@@ -4,7 +4,6 @@
  */
 
 import type { RestartOn } from '../../../crds/handles/handle.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Progress, Revision } from '../../../lib/model/situation.ts';
 import {
   pathOfSource,
@@ -13,6 +12,7 @@ import {
 } from '../../../lib/sources/content.ts';
 import { isPin, pinnedName, withoutDigest } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import { replacesNow } from '../../plan/move/index.ts';
 import { isAlive } from './selected-pods.ts';
 

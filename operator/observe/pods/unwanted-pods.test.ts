@@ -5,8 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { workloadId } from '../../../lib/kube/workload-id.ts';
-import { stripWorkload } from '../../../lib/kube/workloads.ts';
+import { workloadId } from '../../../lib/workloads/workload-id.ts';
+import { stripWorkload } from '../../../lib/workloads/workloads.ts';
 import { findUnwantedPods } from './unwanted-pods.ts';
 
 const cores = (operator: string) => ({

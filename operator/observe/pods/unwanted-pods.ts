@@ -2,11 +2,11 @@
  * Finds the pods that a StatefulSet or DaemonSet wants to delete. The planner says whether it may.
  */
 
-import { matchesNode } from '../../../lib/kube/selector.ts';
-import { templateName } from '../../../lib/kube/templates.ts';
-import { ownsPodsDirectly } from '../../../lib/kube/workload-id.ts';
-import { isScaledAway } from '../../../lib/kube/workloads.ts';
 import type { UnwantedPod } from '../../../lib/model/situation.ts';
+import { matchesNode } from '../../../lib/workloads/selector.ts';
+import { templateName } from '../../../lib/workloads/templates.ts';
+import { ownsPodsDirectly } from '../../../lib/workloads/workload-id.ts';
+import { isScaledAway } from '../../../lib/workloads/workloads.ts';
 import { whyUnwanted } from '../../plan/move/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { newestTemplates, type Workloads } from '../workloads/observe-workloads.ts';

@@ -2,11 +2,11 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { hasReason } from '../../../lib/inject/claim.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Dependency, Progress } from '../../../lib/model/situation.ts';
 import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import { containsContent } from '../../../lib/sources/content.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { isTargetPod, selectedPods } from '../pods/selected-pods.ts';
 

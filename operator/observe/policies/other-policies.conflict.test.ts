@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import { findConflict, reloadedIn, sourcesOfYounger } from './other-policies.ts';
 
 type PolicyOptions = {

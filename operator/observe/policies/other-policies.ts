@@ -15,8 +15,6 @@ import {
   takesNoPods,
 } from '../../../lib/inject/claim.ts';
 import { describeSource } from '../../../lib/inject/eligibility.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import { selects } from '../../../lib/kube/selector.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import type { Millis, Situation } from '../../../lib/model/situation.ts';
@@ -27,6 +25,8 @@ import { containsContent, findSource } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import { selects } from '../../../lib/workloads/selector.ts';
 import {
   claimsTurn,
   isStoppable,

@@ -7,10 +7,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import { type RevisionContent, revisionOf } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import { keptName } from '../../../lib/sources/revisions.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import { restartingPod } from '../pods/restarting-pods.ts';
 import { regroup } from './derived-revisions.ts';
 

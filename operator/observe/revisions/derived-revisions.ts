@@ -7,7 +7,6 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sourcesOf } from '../../../crds/source.ts';
 import { sharedWithOlder } from '../../../lib/inject/claim.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import { revisionInStatus } from '../../../lib/policy/policy-status.ts';
 import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import {
@@ -22,6 +21,7 @@ import type { Reading } from '../../../lib/sources/read.ts';
 import { isPin } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import type { StableOwner } from '../../../lib/sources/stable.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { ObserveContext } from '../observe-context.ts';
 
 type RegroupOptions = {

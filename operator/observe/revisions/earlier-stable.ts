@@ -6,7 +6,6 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sourcesOf } from '../../../crds/source.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import {
   findSource,
   type RevisionContent,
@@ -23,6 +22,7 @@ import {
 import type { StoredStable } from '../../../lib/sources/stable.ts';
 import type { LiveHold } from '../../../lib/sources/stable-record.ts';
 import { Problem } from '../../../lib/text/problem.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { isAlive, selectedPods } from '../pods/selected-pods.ts';
 import { ownerOf, withKnownContent } from './derived-revisions.ts';

@@ -3,7 +3,6 @@
 import type { RevokedSecret } from '../../../crds/memory.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { stableIn } from '../../../crds/reload-policy-status.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Progress, Revision, Situation } from '../../../lib/model/situation.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 import {
@@ -21,6 +20,7 @@ import {
   type SourceRef,
 } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import { judgeOldSecret, type OldSecret } from '../../plan/releases/index.ts';
 import { findUrgentMarks } from '../sources/edits.ts';
 import { isSourceMissing } from './unedited-secrets.ts';

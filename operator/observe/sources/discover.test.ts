@@ -7,11 +7,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
-import { GENERATED_LABEL } from '../../../lib/kube/pod-marks.ts';
-import { type Referring, usagesIn } from '../../../lib/kube/pod-spec.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Template } from '../../../lib/kube/templates.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
+import { GENERATED_LABEL } from '../../../lib/workloads/pod-marks.ts';
+import { type Referring, usagesIn } from '../../../lib/workloads/pod-spec.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import type { Template } from '../../../lib/workloads/templates.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { createDiscovery } from './discover.ts';
 
 const ownedBy = (uid: string) => ({ metadata: { ownerReferences: [{ uid, controller: true }] } });

@@ -14,11 +14,6 @@ import {
 } from '../../../lib/delivery/source-category.ts';
 import { isGenerated } from '../../../lib/inject/claim.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
-import { controllerUid, MAX_NAME_LENGTH } from '../../../lib/kube/pod-marks.ts';
-import { CLUSTER_CONFIG_MAPS, usedInVariables } from '../../../lib/kube/pod-spec.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Template } from '../../../lib/kube/templates.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
 import { createExpiring, inBatches } from '../../../lib/limits/limiters.ts';
 import { findSource, type SourceKind } from '../../../lib/sources/content.ts';
 import { type Names, objectFor, sourceFor } from '../../../lib/sources/names.ts';
@@ -33,6 +28,11 @@ import {
 } from '../../../lib/sources/revisions.ts';
 import { latestEdit, listDataWrites } from '../../../lib/sources/source-cache.ts';
 import { type SourceData, sourcePath, type VersionOf } from '../../../lib/sources/source-kinds.ts';
+import { controllerUid, MAX_NAME_LENGTH } from '../../../lib/workloads/pod-marks.ts';
+import { CLUSTER_CONFIG_MAPS, usedInVariables } from '../../../lib/workloads/pod-spec.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import type { Template } from '../../../lib/workloads/templates.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 import type { Sees } from '../installation/rights.ts';
 
 /**

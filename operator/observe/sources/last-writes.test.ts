@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
-import type { Template } from '../../../lib/kube/templates.ts';
-import { workloadId } from '../../../lib/kube/workload-id.ts';
+import type { Template } from '../../../lib/workloads/templates.ts';
+import { workloadId } from '../../../lib/workloads/workload-id.ts';
 import { createDiscovery } from './discover.ts';
 import { observeLastWrites } from './last-writes.ts';
 

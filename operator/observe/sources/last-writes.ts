@@ -6,8 +6,8 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { SOURCES_MAX } from '../../../crds/source.ts';
 import { hasRefusedEdit } from '../../../lib/inject/claim.ts';
-import type { Template } from '../../../lib/kube/templates.ts';
 import type { Millis, Situation } from '../../../lib/model/situation.ts';
+import type { Template } from '../../../lib/workloads/templates.ts';
 import { newestTemplates } from '../workloads/observe-workloads.ts';
 import type { Discovery } from './discover.ts';
 

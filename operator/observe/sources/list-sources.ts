@@ -16,12 +16,12 @@ import {
 } from '../../../crds/source.ts';
 import type { Deliveries } from '../../../lib/delivery/choose-deliveries.ts';
 import { hasRefusedEdit, isGenerated } from '../../../lib/inject/claim.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import { distinctOwners, workloadId } from '../../../lib/kube/workload-id.ts';
 import { findBans } from '../../../lib/policy/binding-bans.ts';
 import { type Names, sourceFor } from '../../../lib/sources/names.ts';
 import { isPin, pinPrefixOf, withoutDigest } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import { distinctOwners, workloadId } from '../../../lib/workloads/workload-id.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { selectedPods } from '../pods/selected-pods.ts';
 import { reloadedIn, sourcesOfYounger } from '../policies/other-policies.ts';

@@ -7,8 +7,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../../lib/inject/testing/shapes.ts';
-import { stripTemplate } from '../../../lib/kube/templates.ts';
-import { type WorkloadId, workloadId } from '../../../lib/kube/workload-id.ts';
+import { stripTemplate } from '../../../lib/workloads/templates.ts';
+import { type WorkloadId, workloadId } from '../../../lib/workloads/workload-id.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { createDiscovery } from './discover.ts';
 import { listWorkloadsAndSources } from './observe-sources.ts';

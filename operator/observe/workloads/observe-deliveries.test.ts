@@ -8,8 +8,12 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { readConfigShape } from '../../../lib/delivery/config-shape.ts';
 import { hasRefusedEdit } from '../../../lib/inject/claim.ts';
-import { GENERATED_LABEL } from '../../../lib/kube/pod-marks.ts';
-import { type RawWorkload, stripWorkload, type WorkloadKind } from '../../../lib/kube/workloads.ts';
+import { GENERATED_LABEL } from '../../../lib/workloads/pod-marks.ts';
+import {
+  type RawWorkload,
+  stripWorkload,
+  type WorkloadKind,
+} from '../../../lib/workloads/workloads.ts';
 import { deliveriesOfPolicy } from './observe-deliveries.ts';
 
 const ON_DELETE = { updateStrategy: { type: 'OnDelete' } };

@@ -3,8 +3,6 @@
  */
 
 import { type DeliveryFields, toPolicyFields } from '../../../lib/delivery/delivery-fields.ts';
-import { isOtherOwner } from '../../../lib/kube/pod-owner.ts';
-import { distinctOwners, type WorkloadId } from '../../../lib/kube/workload-id.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
 import type { NamespaceState } from '../../../lib/policy/plan-generated-policies.ts';
 import {
@@ -15,6 +13,8 @@ import {
 } from '../../../lib/policy/protection.ts';
 import { policiesIn, policyIn } from '../../../lib/policy/read-policy.ts';
 import { Problem } from '../../../lib/text/problem.ts';
+import { isOtherOwner } from '../../../lib/workloads/pod-owner.ts';
+import { distinctOwners, type WorkloadId } from '../../../lib/workloads/workload-id.ts';
 import { SecretsUnknownError } from '../installation/rights.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { isAlive } from '../pods/selected-pods.ts';

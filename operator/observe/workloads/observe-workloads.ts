@@ -5,19 +5,19 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { alwaysReplacesPods, boundingPolicy, mayReplacePods } from '../../../lib/inject/claim.ts';
-import { renumberAfterAbort } from '../../../lib/kube/argo-rollouts.ts';
-import { lacksPods } from '../../../lib/kube/kube-events.ts';
-import { asLost, type Pod } from '../../../lib/kube/pods.ts';
-import { selects } from '../../../lib/kube/selector.ts';
-import { type Template, templateName } from '../../../lib/kube/templates.ts';
+import type { Millis, Owner } from '../../../lib/model/situation.ts';
+import { policiesIn } from '../../../lib/policy/read-policy.ts';
+import { renumberAfterAbort } from '../../../lib/workloads/argo-rollouts.ts';
+import { lacksPods } from '../../../lib/workloads/kube-events.ts';
+import { asLost, type Pod } from '../../../lib/workloads/pods.ts';
+import { selects } from '../../../lib/workloads/selector.ts';
+import { type Template, templateName } from '../../../lib/workloads/templates.ts';
 import {
   distinctOwners,
   ownsPodsDirectly,
   type WorkloadId,
-} from '../../../lib/kube/workload-id.ts';
-import { isScaledAway, type Workload } from '../../../lib/kube/workloads.ts';
-import type { Millis, Owner } from '../../../lib/model/situation.ts';
-import { policiesIn } from '../../../lib/policy/read-policy.ts';
+} from '../../../lib/workloads/workload-id.ts';
+import { isScaledAway, type Workload } from '../../../lib/workloads/workloads.ts';
 import { digestSpecs } from '../../plan/state/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { selectedPods, withOtherWorkloads } from '../pods/selected-pods.ts';

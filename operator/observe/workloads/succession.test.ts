@@ -6,11 +6,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { GENERATED_LABEL } from '../../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Template } from '../../../lib/kube/templates.ts';
-import { workloadId } from '../../../lib/kube/workload-id.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
+import { GENERATED_LABEL } from '../../../lib/workloads/pod-marks.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import type { Template } from '../../../lib/workloads/templates.ts';
+import { workloadId } from '../../../lib/workloads/workload-id.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { observeSuccession, withoutLeftovers } from './succession.ts';
 
 const owner = workloadId('Deployment', 'web');

@@ -7,11 +7,11 @@
 import type { Memory } from '../../../crds/memory.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isGenerated } from '../../../lib/inject/claim.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Template } from '../../../lib/kube/templates.ts';
-import { distinctOwners, type WorkloadId } from '../../../lib/kube/workload-id.ts';
-import { WORKLOADS, type Workload } from '../../../lib/kube/workloads.ts';
 import type { Situation } from '../../../lib/model/situation.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import type { Template } from '../../../lib/workloads/templates.ts';
+import { distinctOwners, type WorkloadId } from '../../../lib/workloads/workload-id.ts';
+import { WORKLOADS, type Workload } from '../../../lib/workloads/workloads.ts';
 import { isAlive } from '../pods/selected-pods.ts';
 
 type Objects = { readonly pods: readonly Pod[]; readonly templates: readonly Template[] };

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type RawPod, stripPod } from '../../../lib/kube/pods.ts';
+import { type RawPod, stripPod } from '../../../lib/workloads/pods.ts';
 import { judgeHealth } from './reported-health.ts';
 
 const at = (second: number) => new Date(1_000_000_000 + second * 1000).toISOString();

@@ -15,7 +15,7 @@ import { earliest } from '../../../lib/model/words.ts';
 import { byName, isSince, UNREADY_MS } from '../pods/index.ts';
 
 /**
- * What Kubernetes says about a pod. The cached `Pod` of lib/kube/pods.ts has these fields, and
+ * What Kubernetes says about a pod. The cached `Pod` of lib/workloads/pods.ts has these fields, and
  * describes them.
  */
 export type PodVitals = {

@@ -5,8 +5,6 @@
  */
 
 import { isRefused } from '../../../lib/kube/errors.ts';
-import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import { BY_NAMESPACE, createQueue, type Queue, type Time } from '../../../lib/kube/queue.ts';
 import { isGeneratedName } from '../../../lib/policy/protection.ts';
 import type { SourceKind } from '../../../lib/sources/content.ts';
@@ -18,6 +16,8 @@ import {
   stableName,
 } from '../../../lib/sources/revisions.ts';
 import { kinds, type SourceData, sourcePath } from '../../../lib/sources/source-kinds.ts';
+import { POLICY_LABEL } from '../../../lib/workloads/pod-marks.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import { watchedNamespaces } from '../../observe/installation/rights.ts';
 import type { ReportContext } from '../report-context.ts';
 import {

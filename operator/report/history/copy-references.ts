@@ -8,9 +8,6 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../../crds/source.ts';
 import { alwaysReplacesPods, takesNoPods } from '../../../lib/inject/claim.ts';
 import { type Kube, listInPages, PODS, POLICIES, pathIn } from '../../../lib/kube/client.ts';
-import { POLICY_LABEL } from '../../../lib/kube/pod-marks.ts';
-import { referencesIn } from '../../../lib/kube/pod-spec.ts';
-import type { RawPod } from '../../../lib/kube/pods.ts';
 import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
@@ -23,6 +20,9 @@ import {
   type SourceRef,
 } from '../../../lib/sources/revisions.ts';
 import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
+import { POLICY_LABEL } from '../../../lib/workloads/pod-marks.ts';
+import { referencesIn } from '../../../lib/workloads/pod-spec.ts';
+import type { RawPod } from '../../../lib/workloads/pods.ts';
 import type { ReportContext } from '../report-context.ts';
 
 export type StoredCopy = Pick<SourceData, 'metadata'>;

@@ -6,15 +6,15 @@
  */
 
 import { X509Certificate } from 'node:crypto';
-import { type Kube, pathIn, pathOf, SECRETS } from '../../../lib/kube/client.ts';
-import { KubeError } from '../../../lib/kube/errors.ts';
-import { createQueue } from '../../../lib/kube/queue.ts';
 import {
   decodeSecret,
   encodeSecret,
   type Secret,
   type SecretTexts,
-} from '../../../lib/kube/secret-keys.ts';
+} from '../../../lib/access/secret-keys.ts';
+import { type Kube, pathIn, pathOf, SECRETS } from '../../../lib/kube/client.ts';
+import { KubeError } from '../../../lib/kube/errors.ts';
+import { createQueue } from '../../../lib/kube/queue.ts';
 import {
   type CaClient,
   keepAuthority,

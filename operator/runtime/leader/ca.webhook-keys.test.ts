@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
-import { decodeSecret, type Secret } from '../../../lib/kube/secret-keys.ts';
+import { decodeSecret, type Secret } from '../../../lib/access/secret-keys.ts';
 import { makeAuthority } from '../../../lib/pki/certificates.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import { until } from '../../link/testing/a-link.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
+import { PROBE_ANSWER, PROBE_LABEL } from '../../../lib/access/webhook-probe.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { KubeError } from '../../../lib/kube/errors.ts';
-import { PROBE_ANSWER, PROBE_LABEL } from '../../../lib/kube/webhook-probe.ts';
 import { turnedClock } from '../../../lib/process/testing/turned-clock.ts';
 import { startInstallCheck } from './install-check.ts';
 

@@ -5,14 +5,14 @@
  * waits.
  */
 
-import { type Kube, pathOf, SECRETS } from '../../../lib/kube/client.ts';
-import { KubeError, nullIf } from '../../../lib/kube/errors.ts';
 import {
   selectConfiguration,
   WEBHOOK_CONFIGURATIONS,
   type WebhookConfiguration,
-} from '../../../lib/kube/webhook-entries.ts';
-import { probeWebhook } from '../../../lib/kube/webhook-probe.ts';
+} from '../../../lib/access/webhook-entries.ts';
+import { probeWebhook } from '../../../lib/access/webhook-probe.ts';
+import { type Kube, pathOf, SECRETS } from '../../../lib/kube/client.ts';
+import { KubeError, nullIf } from '../../../lib/kube/errors.ts';
 import type { Clock, Log } from '../../../lib/process/process.ts';
 import { buildConfigurationPatch } from './webhook-configuration.ts';
 

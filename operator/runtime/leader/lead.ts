@@ -7,8 +7,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Kube, type KubeObject, PODS, pathOf } from '../../../lib/kube/client.ts';
 import { nullIf } from '../../../lib/kube/errors.ts';
-import { CA_CONFIG_MAP } from '../../../lib/kube/pod-marks.ts';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
+import { CA_CONFIG_MAP } from '../../../lib/workloads/pod-marks.ts';
 import type { LinkPod } from '../../link/token-review.ts';
 import type { Listener } from '../watches/watch-tools.ts';
 import type { Watches } from '../watches/watches.ts';

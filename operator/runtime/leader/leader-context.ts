@@ -3,13 +3,13 @@
 import type { EgressLists } from '../../../lib/http/egress.ts';
 import { hasReason } from '../../../lib/inject/claim.ts';
 import { keyOf } from '../../../lib/kube/cache.ts';
-import { createRefusals } from '../../../lib/kube/kube-events.ts';
 import type { Election } from '../../../lib/kube/lease.ts';
-import { createScales } from '../../../lib/kube/scales.ts';
 import { policiesIn, policyWithUid } from '../../../lib/policy/read-policy.ts';
 import { createChecks } from '../../../lib/preflight/preflight.ts';
 import { machineClock } from '../../../lib/process/process.ts';
 import type { SourceReader } from '../../../lib/sources/read.ts';
+import { createRefusals } from '../../../lib/workloads/kube-events.ts';
+import { createScales } from '../../../lib/workloads/scales.ts';
 import { createGates } from '../../gates/measuring.ts';
 import { createEpoch } from '../../link/epochs.ts';
 import type { Link } from '../../link/link.ts';

@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import { until } from '../../../test/support/until.ts';
 import { createChangedPods } from './loop.ts';
 

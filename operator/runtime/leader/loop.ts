@@ -5,11 +5,11 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { isKube, KubeError } from '../../../lib/kube/errors.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import { createQueue, type Queue, SLOW_TURNS } from '../../../lib/kube/queue.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
 import { policyIn } from '../../../lib/policy/read-policy.ts';
 import { machineClock } from '../../../lib/process/process.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import { SecretsUnknownError } from '../../observe/installation/rights.ts';
 import type { Context } from '../context.ts';
 import { reconcile } from '../reconcile.ts';

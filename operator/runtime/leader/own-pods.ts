@@ -2,9 +2,9 @@
 
 import { writeFileSync } from 'node:fs';
 import { type Kube, PODS, pathOf } from '../../../lib/kube/client.ts';
-import type { RawPod } from '../../../lib/kube/pods.ts';
 import { reflect } from '../../../lib/kube/reflector.ts';
 import type { Log } from '../../../lib/process/process.ts';
+import type { RawPod } from '../../../lib/workloads/pods.ts';
 
 /**
  * When a container has ended, the kubelet copies this file into the pod's status: the termination

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import jsonPatch from 'fast-json-patch';
-import { entriesByPath, type WebhookConfiguration } from '../../../lib/kube/webhook-entries.ts';
+import { entriesByPath, type WebhookConfiguration } from '../../../lib/access/webhook-entries.ts';
 import { buildConfigurationPatch } from './webhook-configuration.ts';
 
 const OURS = Buffer.from('ours').toString('base64');

@@ -4,14 +4,14 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { type Kube, pathOf } from '../../../lib/kube/client.ts';
-import { createQueue } from '../../../lib/kube/queue.ts';
-import { reflect } from '../../../lib/kube/reflector.ts';
 import {
   selectConfiguration,
   WEBHOOK_CONFIGURATIONS,
   type WebhookConfiguration,
-} from '../../../lib/kube/webhook-entries.ts';
+} from '../../../lib/access/webhook-entries.ts';
+import { type Kube, pathOf } from '../../../lib/kube/client.ts';
+import { createQueue } from '../../../lib/kube/queue.ts';
+import { reflect } from '../../../lib/kube/reflector.ts';
 import type { Trusted } from '../../../lib/pki/certificates.ts';
 import type { Log } from '../../../lib/process/process.ts';
 import type { Syncer, WebhookKeysOptions } from './ca.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PROBE_ANSWER, PROBE_LABEL } from '../../../lib/access/webhook-probe.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
-import { PROBE_ANSWER, PROBE_LABEL } from '../../../lib/kube/webhook-probe.ts';
 import { createWebhookHealth } from './webhook-health.ts';
 
 for (const [polls, changes, title] of [

@@ -1,10 +1,10 @@
 /** The leader polls whether the webhook has a Ready pod, and whether the API server reaches it. */
 
+import { probeWebhook } from '../../../lib/access/webhook-probe.ts';
 import { findTrueCondition, type Kube, PODS, pathOf } from '../../../lib/kube/client.ts';
-import type { RawPod } from '../../../lib/kube/pods.ts';
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
-import { probeWebhook } from '../../../lib/kube/webhook-probe.ts';
 import type { Log } from '../../../lib/process/process.ts';
+import type { RawPod } from '../../../lib/workloads/pods.ts';
 import type { WebhookState } from '../../observe/installation/observe-webhook.ts';
 
 type WebhookHealthOptions = {

@@ -6,8 +6,6 @@
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Source } from '../../../crds/source.ts';
 import { readConfigShape } from '../../../lib/delivery/config-shape.ts';
-import { GENERATED_LABEL } from '../../../lib/kube/pod-marks.ts';
-import { workloadId } from '../../../lib/kube/workload-id.ts';
 import { revisionOf, type SourceContent } from '../../../lib/sources/content.ts';
 import {
   COPY_LABEL,
@@ -17,6 +15,8 @@ import {
   type SourceRef,
 } from '../../../lib/sources/revisions.ts';
 import { sourceOf } from '../../../lib/sources/testing/a-store.ts';
+import { GENERATED_LABEL } from '../../../lib/workloads/pod-marks.ts';
+import { workloadId } from '../../../lib/workloads/workload-id.ts';
 import { createDiscovery } from '../../observe/sources/discover.ts';
 import { SEES_ALL } from '../../observe/testing/all-rights.ts';
 import type { Offer } from '../../webhook/slots/offer.ts';

@@ -7,14 +7,14 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy, withoutHash } from '../../../crds/source.ts';
 import { alwaysReplacesPods, hasReason, hasRefusedEdit } from '../../../lib/inject/claim.ts';
 import { type Change, keyOf } from '../../../lib/kube/cache.ts';
-import { CA_CONFIG_MAP } from '../../../lib/kube/pod-marks.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
-import { selects } from '../../../lib/kube/selector.ts';
 import { type PolicyEntry, policyIn } from '../../../lib/policy/read-policy.ts';
 import { objectFor } from '../../../lib/sources/names.ts';
 import { isPinOf, isStableOf } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import { CA_CONFIG_MAP } from '../../../lib/workloads/pod-marks.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import { selects } from '../../../lib/workloads/selector.ts';
 
 type PolicyKeys = readonly string[];
 

@@ -3,14 +3,14 @@
  * than their own object: a Rollout with `workloadRef`, and another owner of pods.
  */
 
-import type { Autoscaler } from '../../../lib/kube/namespace-limits.ts';
-import { isOtherOwner } from '../../../lib/kube/pod-owner.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
-import type { Template } from '../../../lib/kube/templates.ts';
-import { type WorkloadId, workloadId } from '../../../lib/kube/workload-id.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
 import { findOtherOwners, type OwnedPod } from '../../../lib/policy/other-owners.ts';
 import { type Protectable, withTemplateOf } from '../../../lib/policy/protection.ts';
+import type { Autoscaler } from '../../../lib/workloads/namespace-limits.ts';
+import { isOtherOwner } from '../../../lib/workloads/pod-owner.ts';
+import type { Template } from '../../../lib/workloads/templates.ts';
+import { type WorkloadId, workloadId } from '../../../lib/workloads/workload-id.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 
 export type WatchedWorkload = Workload & {
   readonly protectable: Protectable & { readonly namespace: string };

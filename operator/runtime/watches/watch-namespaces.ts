@@ -2,7 +2,6 @@
 
 import type { Change } from '../../../lib/kube/cache.ts';
 import { type Metadata, NAMESPACES, pathIn } from '../../../lib/kube/client.ts';
-import { hasOptInLabel, isSwitchedOff, PROTECT_LABEL } from '../../../lib/kube/pod-marks.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 import { readFleetLabels } from '../../../lib/policy/fleet-membership.ts';
 import { freezeIn } from '../../../lib/policy/planned-policy.ts';
@@ -11,6 +10,7 @@ import {
   classOfNamespace,
   type NamespaceClasses,
 } from '../../../lib/policy/protection.ts';
+import { hasOptInLabel, isSwitchedOff, PROTECT_LABEL } from '../../../lib/workloads/pod-marks.ts';
 import { type Analysis, isSame, type WatchTools } from './watch-tools.ts';
 
 export type WatchedNamespace = ReturnType<typeof stripNamespace>;

@@ -4,6 +4,9 @@ import type { Reload } from '../../../crds/reload.ts';
 import { alwaysReplacesPods, hasReason } from '../../../lib/inject/claim.ts';
 import { namespaceOf } from '../../../lib/kube/cache.ts';
 import { type KubeObject, PODS } from '../../../lib/kube/client.ts';
+import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { type OwnedPod, withOtherOwner } from '../../../lib/policy/other-owners.ts';
+import { isInRollout } from '../../../lib/policy/protection.ts';
 import {
   AUTOSCALERS,
   type Autoscaler,
@@ -15,12 +18,9 @@ import {
   stripBudget,
   stripLimitRange,
   stripQuota,
-} from '../../../lib/kube/namespace-limits.ts';
-import { type Node, stripNode } from '../../../lib/kube/nodes.ts';
-import { type Pod, type RawPod, stripPod } from '../../../lib/kube/pods.ts';
-import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
-import { type OwnedPod, withOtherOwner } from '../../../lib/policy/other-owners.ts';
-import { isInRollout } from '../../../lib/policy/protection.ts';
+} from '../../../lib/workloads/namespace-limits.ts';
+import { type Node, stripNode } from '../../../lib/workloads/nodes.ts';
+import { type Pod, type RawPod, stripPod } from '../../../lib/workloads/pods.ts';
 import { partsOf } from '../../link/authenticate.ts';
 import type { AnalysedKind } from './analysis-scope.ts';
 import { type Analysis, isSame, type WatchTools } from './watch-tools.ts';

@@ -1,14 +1,14 @@
 /** Watches the RoleBindings by which the operator's rights follow a namespace's label. */
 
-import { namespaceOf } from '../../../lib/kube/cache.ts';
-import { pathIn } from '../../../lib/kube/client.ts';
-import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 import {
   type BoundRole,
   type RawRoleBinding,
   ROLE_BINDINGS,
   stripRoleBinding,
-} from '../../../lib/kube/role-bindings.ts';
+} from '../../../lib/access/role-bindings.ts';
+import { namespaceOf } from '../../../lib/kube/cache.ts';
+import { pathIn } from '../../../lib/kube/client.ts';
+import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
 import type { WatchedBindings } from '../../act/bind-roles.ts';
 import { boundRoles } from '../../observe/installation/rights.ts';
 import type { WatchedNamespace } from './watch-namespaces.ts';

@@ -2,7 +2,6 @@
 
 import { type Change, createInterner } from '../../../lib/kube/cache.ts';
 import { type Kube, pathIn, type Resource } from '../../../lib/kube/client.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import {
   createReflectors,
   type Scope,
@@ -10,6 +9,7 @@ import {
 } from '../../../lib/kube/reflector-group.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
 import type { Log } from '../../../lib/process/process.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import { type Rights, watchedNamespaces } from '../../observe/installation/rights.ts';
 import type { createAnalysisScope } from './analysis-scope.ts';
 import { createConcernedPolicies } from './concerned-policies.ts';

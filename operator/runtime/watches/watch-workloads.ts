@@ -1,14 +1,14 @@
 /** Watches workloads, and their ReplicaSets and ControllerRevisions. */
 
-import { selects } from '../../../lib/kube/selector.ts';
+import { readProtectable } from '../../../lib/policy/protection.ts';
+import { selects } from '../../../lib/workloads/selector.ts';
 import {
   type RawTemplate,
   stripTemplate,
   TEMPLATES,
   type Template,
-} from '../../../lib/kube/templates.ts';
-import { type RawWorkload, stripWorkload, WORKLOADS } from '../../../lib/kube/workloads.ts';
-import { readProtectable } from '../../../lib/policy/protection.ts';
+} from '../../../lib/workloads/templates.ts';
+import { type RawWorkload, stripWorkload, WORKLOADS } from '../../../lib/workloads/workloads.ts';
 import type { AnalysedKind } from './analysis-scope.ts';
 import type { WatchedWorkload } from './find-workloads.ts';
 import { type Analysis, isSame, type WatchTools } from './watch-tools.ts';

@@ -5,11 +5,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { stripBudget } from '../../../lib/kube/namespace-limits.ts';
-import { type Pod, stripPod } from '../../../lib/kube/pods.ts';
-import { stripTemplate } from '../../../lib/kube/templates.ts';
-import { stripWorkload } from '../../../lib/kube/workloads.ts';
 import { stripReload } from '../../../lib/policy/policy-reloads.ts';
+import { stripBudget } from '../../../lib/workloads/namespace-limits.ts';
+import { type Pod, stripPod } from '../../../lib/workloads/pods.ts';
+import { stripTemplate } from '../../../lib/workloads/templates.ts';
+import { stripWorkload } from '../../../lib/workloads/workloads.ts';
 import { heldBytes } from '../../../test/support/held-bytes.ts';
 import { stripRequest } from '../../observe/policies/actions-and-requests.ts';
 

@@ -3,8 +3,8 @@
 import { randomUUID } from 'node:crypto';
 import { API_VERSION } from '../../../crds/kind.ts';
 import { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { type PodManifest, type Referring, referencesIn } from '../../../lib/kube/pod-spec.ts';
 import { isPinOf } from '../../../lib/sources/revisions.ts';
+import { type PodManifest, type Referring, referencesIn } from '../../../lib/workloads/pod-spec.ts';
 import { createPinning } from '../../../operator/webhook/pinning.ts';
 
 /** The pod template of a real chart, reduced to what injection looks at, with neutral names. */

@@ -3,7 +3,7 @@
  * test/on-cluster/e2e/real-shapes.test.ts runs that sample on a cluster.
  */
 
-import type { Container, Volume } from '../../../lib/kube/pod-spec.ts';
+import type { Container, Volume } from '../../../lib/workloads/pod-spec.ts';
 import type { Shape } from './coverage.ts';
 
 /**

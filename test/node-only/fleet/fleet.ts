@@ -1,7 +1,4 @@
 import type { RevokedSecret } from '../../../crds/memory.ts';
-import type { Pod } from '../../../lib/kube/pods.ts';
-import type { Template } from '../../../lib/kube/templates.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type {
   Actions,
@@ -20,6 +17,9 @@ import {
   revisionOf,
   type SourceContent,
 } from '../../../lib/sources/content.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import type { Template } from '../../../lib/workloads/templates.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { limitSlots } from '../../../operator/act/restart.ts';
 import { findShrunkSets } from '../../../operator/act/write-bounds.ts';
 import { describeNamespacePods } from '../../../operator/observe/pods/namespace-pods.ts';

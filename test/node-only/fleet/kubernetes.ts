@@ -4,10 +4,10 @@
  * simulated second, and tests inject faults through `Cluster` and `App` in settings.ts.
  */
 
-import type { Pod } from '../../../lib/kube/pods.ts';
-import { type Template, templateName } from '../../../lib/kube/templates.ts';
 import type { Plan } from '../../../lib/model/situation.ts';
 import { isRevoked, pinnedName } from '../../../lib/sources/revisions.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import { type Template, templateName } from '../../../lib/workloads/templates.ts';
 import type { Fleet } from './fleet.ts';
 import { isAppReady, observeParts, runOtherPart } from './other-part.ts';
 import { countFailures, isProbeDue, observeProbe } from './readiness-probe.ts';

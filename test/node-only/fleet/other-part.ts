@@ -4,7 +4,7 @@
  * that check and all requests fail, but the app's own probe passes.
  */
 
-import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { Fleet } from './fleet.ts';
 import { countFailures, isProbeDue, type ReadinessProbe } from './readiness-probe.ts';
 

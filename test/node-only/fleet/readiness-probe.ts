@@ -2,8 +2,8 @@
  * A readiness probe as the kubelet runs it. The in-memory fleet and the sidecar simulation use it.
  */
 
-import { SIDECAR_CONTAINER } from '../../../lib/kube/pod-marks.ts';
-import { type Pod, stripPod } from '../../../lib/kube/pods.ts';
+import { SIDECAR_CONTAINER } from '../../../lib/workloads/pod-marks.ts';
+import { type Pod, stripPod } from '../../../lib/workloads/pods.ts';
 
 export type ReadinessProbe = {
   /** A sidecar can repeat an `http` probe. Only the kubelet can run an `exec` probe. */

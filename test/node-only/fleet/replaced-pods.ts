@@ -8,7 +8,6 @@
  */
 
 import assert from 'node:assert/strict';
-import { isAvailable, type Pod } from '../../../lib/kube/pods.ts';
 import type {
   Assignment,
   Plan,
@@ -18,6 +17,7 @@ import type {
   TargetPod,
 } from '../../../lib/model/situation.ts';
 import { isRevoked } from '../../../lib/sources/revisions.ts';
+import { isAvailable, type Pod } from '../../../lib/workloads/pods.ts';
 import { TAKE_OVER_MS } from '../../../operator/act/detached-queue.ts';
 import {
   findCanaryTemplates,

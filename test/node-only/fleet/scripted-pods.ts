@@ -4,7 +4,6 @@
  * scenarios use these pods.
  */
 
-import { readPodProbes } from '../../../lib/kube/pod-probes.ts';
 import type {
   Assignment,
   Owner,
@@ -14,6 +13,7 @@ import type {
   Situation,
   TargetPod,
 } from '../../../lib/model/situation.ts';
+import { readPodProbes } from '../../../lib/workloads/pod-probes.ts';
 import { replacesNow } from '../../../operator/plan/move/index.ts';
 import { needsSending } from '../../../operator/plan/pods/index.ts';
 import { type Driver, Fleet } from './fleet.ts';

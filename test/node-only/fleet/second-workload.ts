@@ -3,8 +3,8 @@
  * `web.runs` then plays both, and `web.text` edits the config of both.
  */
 
-import { workloadId } from '../../../lib/kube/workload-id.ts';
 import type { Revision, Situation } from '../../../lib/model/situation.ts';
+import { workloadId } from '../../../lib/workloads/workload-id.ts';
 import { describeDependency } from '../../../operator/observe/policies/observe-dependencies.ts';
 import { type OtherPolicy, stopsOthers, whoseTurn } from '../../../operator/plan/holds/index.ts';
 import { Fleet } from './fleet.ts';

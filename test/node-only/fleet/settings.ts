@@ -1,9 +1,9 @@
 /** The defaults of the in-memory fleet (see fleet.ts), and the faults that a test can inject. */
 
-import { type Template, templateName } from '../../../lib/kube/templates.ts';
-import { type WorkloadId, workloadId } from '../../../lib/kube/workload-id.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
 import type { Policy } from '../../../lib/model/situation.ts';
+import { type Template, templateName } from '../../../lib/workloads/templates.ts';
+import { type WorkloadId, workloadId } from '../../../lib/workloads/workload-id.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 import type { OtherPart } from './other-part.ts';
 import type { ReadinessProbe } from './readiness-probe.ts';
 

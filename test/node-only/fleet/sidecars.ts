@@ -3,8 +3,8 @@
  * once, and the app then loads them for `App.reloadsInMs`. With `verify`, the ack waits for that.
  */
 
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Assignment, Revision, Running } from '../../../lib/model/situation.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { Fleet } from './fleet.ts';
 
 export type PodFiles = Running & { readonly revision: Revision };

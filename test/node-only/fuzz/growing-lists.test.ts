@@ -9,25 +9,25 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { stripRoleBinding } from '../../../lib/access/role-bindings.ts';
 import { aPolicy } from '../../../lib/inject/testing/shapes.ts';
-import {
-  stripAutoscaler,
-  stripBudget,
-  stripLimitRange,
-  stripQuota,
-} from '../../../lib/kube/namespace-limits.ts';
-import { stripNode } from '../../../lib/kube/nodes.ts';
-import { isSpecTooLarge } from '../../../lib/kube/pod-size.ts';
-import { stripPod } from '../../../lib/kube/pods.ts';
-import { stripRoleBinding } from '../../../lib/kube/role-bindings.ts';
-import { stripTemplate } from '../../../lib/kube/templates.ts';
-import { aHeavyPodSpec, many } from '../../../lib/kube/testing/large-pod.ts';
-import { stripWorkload, WORKLOADS } from '../../../lib/kube/workloads.ts';
 import type { FleetMember } from '../../../lib/model/fleet.ts';
 import { findOtherOwners, withOtherOwner } from '../../../lib/policy/other-owners.ts';
 import { stripReload } from '../../../lib/policy/policy-reloads.ts';
 import { readProtectable } from '../../../lib/policy/protection.ts';
 import { CLASS_WATCH, readPolicy } from '../../../lib/policy/read-policy.ts';
+import {
+  stripAutoscaler,
+  stripBudget,
+  stripLimitRange,
+  stripQuota,
+} from '../../../lib/workloads/namespace-limits.ts';
+import { stripNode } from '../../../lib/workloads/nodes.ts';
+import { isSpecTooLarge } from '../../../lib/workloads/pod-size.ts';
+import { stripPod } from '../../../lib/workloads/pods.ts';
+import { stripTemplate } from '../../../lib/workloads/templates.ts';
+import { aHeavyPodSpec, many } from '../../../lib/workloads/testing/large-pod.ts';
+import { stripWorkload, WORKLOADS } from '../../../lib/workloads/workloads.ts';
 import { stripRequest } from '../../../operator/observe/policies/actions-and-requests.ts';
 import { createFleetJudge } from '../../../operator/plan/holds/index.ts';
 import { countWork } from './count-work.ts';

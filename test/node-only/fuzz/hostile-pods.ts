@@ -6,13 +6,13 @@
 import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { aPolicy } from '../../../lib/inject/testing/shapes.ts';
-import { isSpecTooLarge } from '../../../lib/kube/pod-size.ts';
-import { stripPod } from '../../../lib/kube/pods.ts';
-import { stripTemplate } from '../../../lib/kube/templates.ts';
-import { many } from '../../../lib/kube/testing/large-pod.ts';
-import { stripWorkload } from '../../../lib/kube/workloads.ts';
 import { withOtherOwner } from '../../../lib/policy/other-owners.ts';
 import { readProtectable } from '../../../lib/policy/protection.ts';
+import { isSpecTooLarge } from '../../../lib/workloads/pod-size.ts';
+import { stripPod } from '../../../lib/workloads/pods.ts';
+import { stripTemplate } from '../../../lib/workloads/templates.ts';
+import { many } from '../../../lib/workloads/testing/large-pod.ts';
+import { stripWorkload } from '../../../lib/workloads/workloads.ts';
 import { reviewPod } from './review-pod.ts';
 
 const LONG = 'x'.repeat(100_000);

@@ -7,12 +7,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { aPolicy } from '../../../lib/inject/testing/shapes.ts';
-import type { PodManifest } from '../../../lib/kube/pod-spec.ts';
 import { judgeLive } from '../../../lib/model/live-verdict.ts';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import { listReasons, type Reason, traitsOf } from '../../../lib/model/reasons.ts';
 import type { Progress } from '../../../lib/model/situation.ts';
 import { buildStatus } from '../../../lib/policy/policy-status.ts';
+import type { PodManifest } from '../../../lib/workloads/pod-spec.ts';
 import { createPinning } from '../../../operator/webhook/pinning.ts';
 import { aFleet, apply, askedPods, type Fleet } from '../fleet/index.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { asLost } from '../../../lib/kube/pods.ts';
-import { templateName } from '../../../lib/kube/templates.ts';
 import { codeOf } from '../../../lib/model/reasons.ts';
+import { asLost } from '../../../lib/workloads/pods.ts';
+import { templateName } from '../../../lib/workloads/templates.ts';
 import { liveRevision } from '../../../operator/plan/state/index.ts';
 import {
   addSecondWorkload,

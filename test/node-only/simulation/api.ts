@@ -3,8 +3,8 @@
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
-import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
 import type { SourceData } from '../../../lib/sources/source-kinds.ts';
+import type { Pod as KubePod } from '../../../lib/workloads/pods.ts';
 import { textOfBytes } from './content.ts';
 
 /** The type of object in each table. Pods are keyed by uid, and all other objects by name. */

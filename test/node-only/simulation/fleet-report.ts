@@ -3,7 +3,7 @@
  * includes the end of the log, and the state of the workload and of each pod.
  */
 
-import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { Fleet } from '../fleet/index.ts';
 import { BrokenPromise } from './seeds.ts';
 

@@ -8,7 +8,7 @@
 
 import { test } from 'node:test';
 import { inspect } from 'node:util';
-import { GENERATED_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { GENERATED_LABEL } from '../../../lib/workloads/pod-marks.ts';
 import { createArmedChecks } from '../../support/armed-checks.ts';
 import { POLICY, policyIn, put } from './api.ts';
 import { revisionFor } from './content.ts';

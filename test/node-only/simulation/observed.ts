@@ -1,8 +1,8 @@
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { ReloadRequest } from '../../../crds/reload-request.ts';
-import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
 import type { Measured } from '../../../lib/model/situation.ts';
+import type { Pod as KubePod } from '../../../lib/workloads/pods.ts';
 import type { Report } from '../../../operator/link/report.ts';
 
 /**

@@ -3,8 +3,8 @@
  * again, except in a rollback. That matters because the new version may have migrated the data.
  */
 
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Plan, Situation } from '../../../lib/model/situation.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import { templateOfPod } from '../../../operator/observe/workloads/observe-workloads.ts';
 import { judgeGates } from '../../../operator/plan/judge/index.ts';
 import { viewOf } from '../../../operator/plan/steps/index.ts';

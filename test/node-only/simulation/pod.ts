@@ -1,8 +1,8 @@
 /** A simulated pod: its volume and its app. content.ts explains how the app reacts to each text. */
 
-import type { Pod as KubePod } from '../../../lib/kube/pods.ts';
-import { workloadId } from '../../../lib/kube/workload-id.ts';
 import type { Assign, Seen } from '../../../lib/protocol/protocol.ts';
+import type { Pod as KubePod } from '../../../lib/workloads/pods.ts';
+import { workloadId } from '../../../lib/workloads/workload-id.ts';
 import { NAMESPACE } from './api.ts';
 import { isHeads, temperOf } from './content.ts';
 import type { Sidecar } from './sidecar.ts';

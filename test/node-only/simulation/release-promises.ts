@@ -6,7 +6,7 @@
  * the pods that changed in that second, so that a drain or a scaling does not count as our fault.
  */
 
-import type { Pod } from '../../../lib/kube/pods.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import { templateOfPod } from '../../../operator/observe/workloads/observe-workloads.ts';
 import { allowedUnavailable, countReached } from '../../../operator/plan/pods/index.ts';
 import type { Fleet } from '../fleet/index.ts';

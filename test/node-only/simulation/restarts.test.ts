@@ -8,8 +8,8 @@
  */
 
 import { test } from 'node:test';
-import type { Pod } from '../../../lib/kube/pods.ts';
 import type { Policy, Progress, Situation } from '../../../lib/model/situation.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import { isTargetPod } from '../../../operator/observe/pods/selected-pods.ts';
 import { allowedUnavailable, countReached, timeoutMs } from '../../../operator/plan/pods/index.ts';
 import { judgeStatus } from '../../../operator/plan/status/index.ts';

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { connect, type KubeObject } from '../../../lib/kube/client.ts';
-import { SAFE_TO_EVICT } from '../../../lib/kube/pod-marks.ts';
-import { type RawPod, stripPod } from '../../../lib/kube/pods.ts';
-import type { Workload } from '../../../lib/kube/workloads.ts';
+import { SAFE_TO_EVICT } from '../../../lib/workloads/pod-marks.ts';
+import { type RawPod, stripPod } from '../../../lib/workloads/pods.ts';
+import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { adopt } from '../../../operator/act/detached-queue.ts';
 import { asController, detachPod, returnToReplicaSet } from '../../../operator/act/restart.ts';
 import { createCluster } from '../../support/cluster.ts';

@@ -8,7 +8,7 @@ import { after, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { inject } from '../../../lib/inject/testing/inject-all.ts';
 import { OPTIONS, type Shape, shapes } from '../../../lib/inject/testing/shapes.ts';
-import type { PodManifest } from '../../../lib/kube/pod-spec.ts';
+import type { PodManifest } from '../../../lib/workloads/pod-spec.ts';
 import { anApiUser, eventually } from '../../support/api-user.ts';
 import { letsNoRootIn } from '../../support/pod-security.ts';
 

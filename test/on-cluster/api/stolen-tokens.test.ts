@@ -6,13 +6,13 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { connect, type Kube, type KubeObject, pathIn, pathOf } from '../../../lib/kube/client.ts';
 import {
   type BoundRole,
   buildRoleBinding,
   CLUSTER_ROLES,
   ROLE_BINDINGS,
-} from '../../../lib/kube/role-bindings.ts';
+} from '../../../lib/access/role-bindings.ts';
+import { connect, type Kube, type KubeObject, pathIn, pathOf } from '../../../lib/kube/client.ts';
 import { connectAsAccount } from '../../support/account-client.ts';
 import { eventually } from '../../support/api-user.ts';
 import { makeAnew, makeUnlabelled } from '../../support/fleet.ts';

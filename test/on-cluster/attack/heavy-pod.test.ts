@@ -1,7 +1,7 @@
 /** One such pod used to take 23 s of each replica's CPU for each event, also without the label. */
 
 import assert from 'node:assert/strict';
-import { aHeavyPodSpec, many } from '../../../lib/kube/testing/large-pod.ts';
+import { aHeavyPodSpec, many } from '../../../lib/workloads/testing/large-pod.ts';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { createFleet, makeUnlabelled } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { RawPod } from '../../../lib/kube/pods.ts';
+import type { RawPod } from '../../../lib/workloads/pods.ts';
 import { until } from '../../support/until.ts';
 import { attack, removeAll, residentMb } from './attack.ts';
 import { RESTRICTED } from './pods.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Agent, request } from 'undici';
-import { BOUND_LABEL, SET_ANNOTATIONS } from '../../../lib/kube/replica-sets.ts';
+import { BOUND_LABEL, SET_ANNOTATIONS } from '../../../lib/workloads/replica-sets.ts';
 import { CONFIGURATION } from '../../support/injected-pods.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { all, createReleasedFleet, ORDERS } from '../../support/released-fleet.ts';

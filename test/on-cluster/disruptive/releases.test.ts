@@ -8,7 +8,7 @@
  */
 
 import assert from 'node:assert/strict';
-import { digestTemplate } from '../../../lib/kube/template-digests.ts';
+import { digestTemplate } from '../../../lib/workloads/template-digests.ts';
 import type { Cluster } from '../../support/cluster.ts';
 import { isReady, type Pod } from '../../support/containers.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';

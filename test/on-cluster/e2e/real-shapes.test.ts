@@ -15,7 +15,7 @@ import {
   type Referring,
   referencesIn,
   type Volume,
-} from '../../../lib/kube/pod-spec.ts';
+} from '../../../lib/workloads/pod-spec.ts';
 import type { Shape } from '../../node-only/coverage/coverage.ts';
 import { mostDifferent } from '../../node-only/coverage/most-different.ts';
 import { linesOf, type Pod } from '../../support/containers.ts';

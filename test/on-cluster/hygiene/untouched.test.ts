@@ -7,7 +7,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { GENERATED_LABEL } from '../../../lib/kube/pod-marks.ts';
+import { GENERATED_LABEL } from '../../../lib/workloads/pod-marks.ts';
 import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { type Managed, type Manager, managedBefore, managedIn } from '../../support/managers.ts';

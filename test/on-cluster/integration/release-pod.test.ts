@@ -10,7 +10,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { after, test } from 'node:test';
-import { type RawPod, stripPod } from '../../../lib/kube/pods.ts';
+import { type RawPod, stripPod } from '../../../lib/workloads/pods.ts';
 import { detachPod } from '../../../operator/act/restart.ts';
 import { testCa } from '../../../sidecar/testing/certificate.ts';
 import { createCluster } from '../../support/cluster.ts';

@@ -9,8 +9,12 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { crc32 } from 'node:zlib';
-import { allContainers, type Container, type PodManifest } from '../../../lib/kube/pod-spec.ts';
 import { issue, makeAuthority } from '../../../lib/pki/certificates.ts';
+import {
+  allContainers,
+  type Container,
+  type PodManifest,
+} from '../../../lib/workloads/pod-spec.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { machine } from '../../support/machine.ts';
 import { until } from '../../support/until.ts';

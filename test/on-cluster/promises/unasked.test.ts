@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
-import type { PodManifest } from '../../../lib/kube/pod-spec.ts';
+import type { PodManifest } from '../../../lib/workloads/pod-spec.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { plugin } from '../../support/plugin.ts';
 import { createUser } from '../../support/plugin-user.ts';

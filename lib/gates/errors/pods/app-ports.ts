@@ -3,7 +3,7 @@
 import type { V1EndpointSlice } from '@kubernetes/client-node';
 import type { ApiJson } from '../../../kube/api-types.ts';
 import { ENDPOINT_SLICES, type Kube, pathIn } from '../../../kube/client.ts';
-import type { Container, PodManifest } from '../../../kube/pod-spec.ts';
+import type { Container, PodManifest } from '../../../workloads/pod-spec.ts';
 import { appContainers, optsOutOfScrapes } from './pod-sources.ts';
 
 const MAX_PORTS_OF_CONTAINER = 32;

@@ -3,7 +3,7 @@
  * cover, so that counts can become rates. Each line begins with the kubelet's timestamp.
  */
 
-import { readStamp, withoutStamp } from '../../../kube/pod-log.ts';
+import { readStamp, withoutStamp } from '../../../workloads/pod-log.ts';
 
 export const MAX_LOG_BYTES = 256 * 1024;
 /** With this limit the kubelet reads a log from its end, and not from its start. */

@@ -6,8 +6,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
-import type { PodManifest } from '../../../kube/pod-spec.ts';
 import type { Clock } from '../../../process/process.ts';
+import type { PodManifest } from '../../../workloads/pod-spec.ts';
 import type { FoundPage, GateContext, MetricsPage, PageFinder } from '../../gate.ts';
 import { type AppPort, listAppPorts, readAppProtocols } from './app-ports.ts';
 import { workloadKey } from './choose-pods.ts';

@@ -10,7 +10,7 @@ import type { ErrorsSpec } from '../../../../crds/gates/errors.ts';
 import type { Profile } from '../../../../crds/profile.ts';
 import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
 import { isKube } from '../../../kube/errors.ts';
-import { openLog } from '../../../kube/pod-log.ts';
+import { openLog } from '../../../workloads/pod-log.ts';
 import type { FoundPage, GateContext } from '../../gate.ts';
 import { createProbeTest, isUsualProbe, type ProbeTest } from '../samples/probes.ts';
 import { increase, NO_SAMPLE, type Sample, sumContainers, sumSamples } from '../samples/sample.ts';

@@ -2,9 +2,9 @@
 
 import { type HttpClient, originAt } from '../../../http/http-client.ts';
 import { findByName, type Kube, PODS, pathIn } from '../../../kube/client.ts';
-import { findAddedContainers } from '../../../kube/pod-additions.ts';
-import { isSidecarContainer } from '../../../kube/pod-marks.ts';
-import type { Container, PodManifest } from '../../../kube/pod-spec.ts';
+import { findAddedContainers } from '../../../workloads/pod-additions.ts';
+import { isSidecarContainer } from '../../../workloads/pod-marks.ts';
+import type { Container, PodManifest } from '../../../workloads/pod-spec.ts';
 import type { MetricsPage } from '../../gate.ts';
 
 const MAX_CONTAINERS = 3;

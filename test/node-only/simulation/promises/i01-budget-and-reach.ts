@@ -1,6 +1,6 @@
-import type { Pod as KubePod } from '../../../../lib/kube/pods.ts';
 import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 import type { Assign } from '../../../../lib/protocol/protocol.ts';
+import type { Pod as KubePod } from '../../../../lib/workloads/pods.ts';
 import { allowedUnavailable, REPORT_MS } from '../../../../operator/plan/pods/index.ts';
 import type { Operator } from '../operator.ts';
 import { isAnswering, isServing, type Pod } from '../pod.ts';

@@ -4,7 +4,7 @@
  */
 
 import { API_VERSION } from '../../../../crds/kind.ts';
-import { DELIVERY_ANNOTATION } from '../../../../lib/kube/pod-marks.ts';
+import { DELIVERY_ANNOTATION } from '../../../../lib/workloads/pod-marks.ts';
 import { CONFIG_NAME, type Commit } from '../story/commits.ts';
 import { FIRST_WORKLOAD, listWorkloads, type Shape } from '../story/shape.ts';
 import { type Manifest, manifest } from './api.ts';

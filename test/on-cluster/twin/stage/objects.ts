@@ -4,9 +4,9 @@
  */
 
 import { type Condition, findTrueCondition, type KubeObject } from '../../../../lib/kube/client.ts';
-import { SIDECAR_CONTAINER } from '../../../../lib/kube/pod-marks.ts';
-import type { PodSpec } from '../../../../lib/kube/pod-spec.ts';
 import { FINDINGS } from '../../../../lib/model/public-status.ts';
+import { SIDECAR_CONTAINER } from '../../../../lib/workloads/pod-marks.ts';
+import type { PodSpec } from '../../../../lib/workloads/pod-spec.ts';
 import type { PodView, PolicyView, SetView } from '../judge/view.ts';
 import { imageTag } from './images.ts';
 

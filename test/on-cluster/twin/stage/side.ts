@@ -9,7 +9,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PODS, pathOf } from '../../../../lib/kube/client.ts';
-import { CLASS_ANNOTATION, PROTECT_LABEL } from '../../../../lib/kube/pod-marks.ts';
+import { CLASS_ANNOTATION, PROTECT_LABEL } from '../../../../lib/workloads/pod-marks.ts';
 import { kubectl } from '../../../support/kubectl.ts';
 import { until } from '../../../support/until.ts';
 import { readyPods } from '../judge/view.ts';

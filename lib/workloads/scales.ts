@@ -5,10 +5,10 @@
  */
 
 import type { V1Scale } from '@kubernetes/client-node';
+import type { ApiJson } from '../kube/api-types.ts';
+import { groupPath, type Kube, type Labels, pathOf } from '../kube/client.ts';
+import { nullIf } from '../kube/errors.ts';
 import { createReadCache } from '../limits/limiters.ts';
-import type { ApiJson } from './api-types.ts';
-import { groupPath, type Kube, type Labels, pathOf } from './client.ts';
-import { nullIf } from './errors.ts';
 import type { Controller } from './pod-owner.ts';
 import type { Pod } from './pods.ts';
 import { workloadId } from './workload-id.ts';

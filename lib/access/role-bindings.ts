@@ -1,6 +1,6 @@
 /** The RoleBindings that the operator creates. Each has the name of its ClusterRole. */
 
-import { FIELD_MANAGER, type KubeObject, type Labels } from './client.ts';
+import { FIELD_MANAGER, type KubeObject, type Labels } from '../kube/client.ts';
 
 const GROUP = 'rbac.authorization.k8s.io';
 const API_VERSION = `${GROUP}/v1`;

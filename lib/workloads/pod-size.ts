@@ -4,8 +4,8 @@
  * docs/design/decisions/0031-tenants-have-general-limits.md.
  */
 
+import type { Metadata } from '../kube/client.ts';
 import { isObject, pickFields } from '../text/json.ts';
-import type { Metadata } from './client.ts';
 import {
   isCommandMount,
   isSidecarContainer,

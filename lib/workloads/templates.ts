@@ -4,10 +4,10 @@
  * a StatefulSet or DaemonSet.
  */
 
+import type { KubeObject, Metadata } from '../kube/client.ts';
 import type { Bound, Template as PlannedTemplate } from '../model/situation.ts';
 import { cut } from '../text/cut.ts';
 import { ARGO_REVISION_ANNOTATION } from './argo-rollouts.ts';
-import type { KubeObject, Metadata } from './client.ts';
 import { boundLabels, controllerIn, controllerUid } from './pod-marks.ts';
 import { isSpecTooLarge } from './pod-size.ts';
 import { type PodTemplate, usagesIn } from './pod-spec.ts';

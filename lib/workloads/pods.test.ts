@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Condition } from './client.ts';
+import type { Condition } from '../kube/client.ts';
 import { type RawPod, stripPod } from './pods.ts';
 
 const aPod = (

@@ -5,8 +5,8 @@
  */
 
 import type { V1MutatingWebhook } from '@kubernetes/client-node';
-import type { ApiJson } from './api-types.ts';
-import { type KubeObject, pathOf } from './client.ts';
+import type { ApiJson } from '../kube/api-types.ts';
+import { type KubeObject, pathOf } from '../kube/client.ts';
 
 export const WEBHOOK_CONFIGURATIONS = {
   apiVersion: 'admissionregistration.k8s.io/v1',

@@ -1,8 +1,8 @@
 /** Reduces a Node of the API server to the fields that the operator needs. */
 
 import type { V1Node } from '@kubernetes/client-node';
-import type { ApiFields } from './api-types.ts';
-import type { KubeObject, Labels } from './client.ts';
+import type { ApiFields } from '../kube/api-types.ts';
+import type { KubeObject, Labels } from '../kube/client.ts';
 
 export type Node = {
   readonly labels: Labels;

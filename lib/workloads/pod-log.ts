@@ -1,8 +1,8 @@
 /** Reads the logs of containers, and selects the part that says why an app failed. */
 
 import { text as textOf } from 'node:stream/consumers';
+import { type Kube, PODS, pathOf, type Query } from '../kube/client.ts';
 import { firstLine } from '../text/one-line.ts';
-import { type Kube, PODS, pathOf, type Query } from './client.ts';
 import type { Container } from './containers.ts';
 import type { Pod } from './pods.ts';
 

@@ -3,7 +3,7 @@
  * in the operator's namespace. The webhook changes its label, and the API server stores nothing.
  */
 
-import { type Kube, type KubeObject, LEASES, pathIn } from './client.ts';
+import { type Kube, type KubeObject, LEASES, pathIn } from '../kube/client.ts';
 
 /** The chart's webhook entry `probe` sees only Leases with this label. */
 export const PROBE_LABEL = 'fleetreload.dev/probe';

@@ -3,7 +3,7 @@
  * `managedFields` before admission, so a container, volume or variable without a manager was added.
  */
 
-import type { Metadata } from './client.ts';
+import type { Metadata } from '../kube/client.ts';
 import { isSidecarContainer, PIN_SUFFIX, VOLUMES_FOLDER } from './pod-marks.ts';
 import {
   type Container,

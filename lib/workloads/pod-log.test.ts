@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
-import type { CallOptions, Query } from './client.ts';
+import type { CallOptions, Query } from '../kube/client.ts';
 import type { PodStatus } from './containers.ts';
 import { readFailedLog } from './pod-log.ts';
 import { VOLUMES_FOLDER } from './pod-marks.ts';

@@ -3,7 +3,7 @@
  * 1970.
  */
 
-import { findTrueCondition, type KubeObject, type Labels } from './client.ts';
+import { findTrueCondition, type KubeObject, type Labels } from '../kube/client.ts';
 import {
   allStatuses,
   byName,

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { refusalOf } from './errors.ts';
+import { refusalOf } from '../kube/errors.ts';
 import { createScales, matchesSelectorText } from './scales.ts';
 
 const labels = { app: 'web', tier: 'front' };

@@ -4,12 +4,12 @@
  */
 
 import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from '../kube/api-types.ts';
+import { type Kube, type Metadata, pathOf, SECRETS } from '../kube/client.ts';
+import { isKube } from '../kube/errors.ts';
 import type { MountedKey } from '../protocol/protocol.ts';
 import { Problem } from '../text/problem.ts';
-import type { ApiFields, ApiJson } from './api-types.ts';
-import { type Kube, type Metadata, pathOf, SECRETS } from './client.ts';
-import { isKube } from './errors.ts';
-import { SECRETS_ADVICE } from './pod-marks.ts';
+import { SECRETS_ADVICE } from '../workloads/pod-marks.ts';
 
 /**
  * This annotation of a Secret or ServiceAccount names the origins, with commas between them, that

@@ -12,9 +12,10 @@ import type {
   V1StatefulSetStatus,
   V1StatefulSetUpdateStrategy,
 } from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from '../kube/api-types.ts';
+import { findTrueCondition, type KubeObject, type Labels, type Metadata } from '../kube/client.ts';
 import type { Owner } from '../model/situation.ts';
 import { cut } from '../text/cut.ts';
-import type { ApiFields, ApiJson } from './api-types.ts';
 import {
   ARGO_ROLLOUTS,
   type ArgoFields,
@@ -24,7 +25,6 @@ import {
   readArgoFields,
   readMaxUnavailable,
 } from './argo-rollouts.ts';
-import { findTrueCondition, type KubeObject, type Labels, type Metadata } from './client.ts';
 import {
   boundLabels,
   controllerUid,

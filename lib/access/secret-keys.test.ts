@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Kube } from '../kube/client.ts';
 import { Problem } from '../text/problem.ts';
-import type { Kube } from './client.ts';
 import { encodeSecret, readSecretFor, SEND_TO } from './secret-keys.ts';
 
 const ORIGIN = 'https://metrics';

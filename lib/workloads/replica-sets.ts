@@ -6,8 +6,8 @@
 
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type Kube, pathOf } from '../kube/client.ts';
 import type { Bound } from '../model/situation.ts';
-import { type Kube, pathOf } from './client.ts';
 
 export const REPLICA_SETS = { apiVersion: 'apps/v1', plural: 'replicasets' };
 

@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto';
 import { MAX_EXEC_GATES } from '../../crds/gates/exec.ts';
 import type { Command } from '../../crds/handles/handle-kind.ts';
-import type { Labels, OwnerReference } from './client.ts';
+import type { Labels, OwnerReference } from '../kube/client.ts';
 
 /** The name of the sidecar's container, in every pod that has one. */
 export const SIDECAR_CONTAINER = 'fleet-reload';

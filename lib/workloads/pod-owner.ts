@@ -1,7 +1,7 @@
 /** Finds a pod's workload from the pod's own metadata, without reading its ReplicaSet. */
 
+import type { Metadata } from '../kube/client.ts';
 import { ARGO_HASH_LABEL } from './argo-rollouts.ts';
-import type { Metadata } from './client.ts';
 import { controllerIn, DETACHED_PREFIX, TEMPLATE_HASH } from './pod-marks.ts';
 import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts';
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { createCache, createInterner } from './cache.ts';
+import { createCache, createInterner } from '../kube/cache.ts';
 import { type Pod, type RawPod, stripPod } from './pods.ts';
 import { aLargePod, many } from './testing/large-pod.ts';
 import { stripWorkload } from './workloads.ts';

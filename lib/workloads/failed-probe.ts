@@ -4,9 +4,9 @@
  */
 
 import type { CoreV1Event, V1Pod, V1Probe } from '@kubernetes/client-node';
+import type { ApiJson } from '../kube/api-types.ts';
+import { EVENTS, type Kube, PODS, pathIn, type Resource } from '../kube/client.ts';
 import { firstLine } from '../text/one-line.ts';
-import type { ApiJson } from './api-types.ts';
-import { EVENTS, type Kube, PODS, pathIn, type Resource } from './client.ts';
 import type { Pod } from './pods.ts';
 
 const KINDS = ['readiness', 'liveness', 'startup'] as const;

@@ -9,9 +9,9 @@ import type {
   V2HorizontalPodAutoscalerSpec,
 } from '@kubernetes/client-node';
 import { parseQuantity } from '../../crds/quantity.ts';
+import type { ApiFields, ApiJson } from '../kube/api-types.ts';
+import type { KubeObject, Labels } from '../kube/client.ts';
 import { cut } from '../text/cut.ts';
-import type { ApiFields, ApiJson } from './api-types.ts';
-import type { KubeObject, Labels } from './client.ts';
 import { MAX_NAME_LENGTH } from './pod-marks.ts';
 import { conditionsIn, matches, type Selector } from './selector.ts';
 import { workloadId } from './workload-id.ts';

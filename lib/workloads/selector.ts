@@ -4,7 +4,7 @@
  */
 
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import type { Labels } from './client.ts';
+import type { Labels } from '../kube/client.ts';
 import { type Controller, qualifyKind } from './pod-owner.ts';
 import type { WorkloadId } from './workload-id.ts';
 

@@ -1,10 +1,10 @@
 /** Writes Events, and reads FailedCreate Events to learn why a workload has too few pods. */
 
 import type { CoreV1Event, V1ObjectMeta } from '@kubernetes/client-node';
+import type { ApiFields } from '../kube/api-types.ts';
+import { EVENTS, type Kube, pathIn } from '../kube/client.ts';
+import { KubeError } from '../kube/errors.ts';
 import { createReadCache } from '../limits/limiters.ts';
-import type { ApiFields } from './api-types.ts';
-import { EVENTS, type Kube, pathIn } from './client.ts';
-import { KubeError } from './errors.ts';
 import type { Pod } from './pods.ts';
 import { ownsPodsDirectly } from './workload-id.ts';
 import { stuckFor, type Workload } from './workloads.ts';

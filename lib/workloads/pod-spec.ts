@@ -17,8 +17,8 @@ import type {
   V1VolumeProjection,
 } from '@kubernetes/client-node';
 import { SOURCES_MAX } from '../../crds/source.ts';
-import type { ApiFields, ApiJson } from './api-types.ts';
-import type { Metadata } from './client.ts';
+import type { ApiFields, ApiJson } from '../kube/api-types.ts';
+import type { Metadata } from '../kube/client.ts';
 import { LIVE_VOLUME_PREFIX, MAX_NAME_LENGTH } from './pod-marks.ts';
 
 /** The part of a pod that we read. All other fields are kept as they are. */

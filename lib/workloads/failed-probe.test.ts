@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Kube } from './client.ts';
+import type { Kube } from '../kube/client.ts';
 import { readFailedProbe } from './failed-probe.ts';
 
 const HTTP = { httpGet: { path: '/up?token=hunter2' } };

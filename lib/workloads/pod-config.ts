@@ -2,8 +2,8 @@
  * Reads from a pod's spec and annotations which config it uses, and what our webhook did with it.
  */
 
+import { FIELD_MANAGER, type Metadata } from '../kube/client.ts';
 import { cut } from '../text/cut.ts';
-import { FIELD_MANAGER, type Metadata } from './client.ts';
 import { listKeysRead } from './keys-read.ts';
 import { findAddedContainers, findConfigReader, listAddedSources } from './pod-additions.ts';
 import {

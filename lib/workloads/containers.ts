@@ -6,9 +6,9 @@ import type {
   V1ContainerStatus,
   V1PodStatus,
 } from '@kubernetes/client-node';
+import type { ApiFields, ApiJson } from '../kube/api-types.ts';
 import { LOOP_VARIABLE } from '../protocol/command-loop.ts';
 import { cut } from '../text/cut.ts';
-import type { ApiFields, ApiJson } from './api-types.ts';
 
 export type Container = {
   readonly name: string;

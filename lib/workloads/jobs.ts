@@ -5,12 +5,12 @@
 
 import type { V1Job } from '@kubernetes/client-node';
 import { millis } from '../../crds/duration.ts';
+import type { ApiFields } from '../kube/api-types.ts';
+import { type Condition, type Kube, type Metadata, PODS, pathOf } from '../kube/client.ts';
+import { KubeError } from '../kube/errors.ts';
 import { cut } from '../text/cut.ts';
 import { escaped, firstLine } from '../text/one-line.ts';
-import type { ApiFields } from './api-types.ts';
-import { type Condition, type Kube, type Metadata, PODS, pathOf } from './client.ts';
 import { allStatuses, type PodStatus } from './containers.ts';
-import { KubeError } from './errors.ts';
 import { shortHash } from './pod-marks.ts';
 
 /** What the operator reads of a Job. */
