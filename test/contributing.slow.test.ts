@@ -32,7 +32,7 @@ const COPIED = [
   'hack/release/packages.ts',
   'docs',
   'charts',
-  'test/node-only/fleet',
+  'test/node-only/fake-cluster',
   'test/support',
   'test/known-failures.ts',
   'package.json',

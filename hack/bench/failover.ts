@@ -2,11 +2,14 @@
  * Benchmarks a change of the operator's leader during a rollout, for hot reloads and for restarts.
  */
 
-import { appConfig, appFleet } from '../../test/support/app-fleet.ts';
 import type { Pod } from '../../test/support/containers.ts';
-import { createFleet, type Fleet, since } from '../../test/support/fleet.ts';
+import { appConfig, nodeKind } from '../../test/support/node-kind.ts';
 import { installOperator, type Operator, USUAL_LEASE } from '../../test/support/operator.ts';
-import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
+import {
+  createStartingWorkload,
+  type StartingWorkload,
+} from '../../test/support/starting-workload.ts';
+import { createTestApp, since, type TestApp } from '../../test/support/test-app.ts';
 import { until } from '../../test/support/until.ts';
 import { type BenchCluster, type Findings, median } from './findings.ts';
 
@@ -33,18 +36,18 @@ type Round = {
  */
 export async function failoverBench(cluster: BenchCluster): Promise<Findings> {
   const operator = await installOperator(cluster, USUAL_LEASE);
-  const kind = appFleet({
+  const kind = nodeKind({
     replicas: PODS,
     waves: '[{ upTo: 100%, bake: 0s }]',
     maxUnavailable: 1,
     reloadMs: 700,
     source: 'ConfigMap',
   });
-  const hotReloadFleet = await createFleet('bench-failover-hot', kind, cluster, operator);
+  const hotReloadFleet = await createTestApp('bench-failover-hot', kind, cluster, operator);
   const hotReloads = await runRounds((version) => measureHotReload(hotReloadFleet, `v${version}`));
   await cluster.kube.remove(`/api/v1/namespaces/${hotReloadFleet.namespace}`);
   const waves = [{ upTo: '100%', bake: '0s' }];
-  const restartFleet = await createStartingFleet(
+  const restartFleet = await createStartingWorkload(
     'bench-failover-new',
     { replicas: PODS, policy: { waves } },
     cluster,
@@ -100,43 +103,43 @@ async function runRounds(
   return rounds;
 }
 
-async function measureHotReload(fleet: Fleet, version: string): Promise<Round | null> {
-  await fleet.operator.settle();
-  await fleet.waitForReadyPods(PODS);
-  const reloadsBefore = fleet.reloadCounts();
-  const rollout = (fleet.status().rollout ?? 0) + 1;
-  const reloadCounts = () => Object.values(since(reloadsBefore, fleet.reloadCounts()));
+async function measureHotReload(testApp: TestApp, version: string): Promise<Round | null> {
+  await testApp.operator.settle();
+  await testApp.waitForReadyPods(PODS);
+  const reloadsBefore = testApp.reloadCounts();
+  const rollout = (testApp.status().rollout ?? 0) + 1;
+  const reloadCounts = () => Object.values(since(reloadsBefore, testApp.reloadCounts()));
   const totalReloads = () => reloadCounts().reduce((all, count) => all + count, 0);
-  await fleet.edit(appConfig(version));
-  const times = await killWhen(fleet.operator, totalReloads);
-  const { status } = await fleet.ended(rollout);
+  await testApp.edit(appConfig(version));
+  const times = await killWhen(testApp.operator, totalReloads);
+  const { status } = await testApp.ended(rollout);
   const twice = reloadCounts().filter((count) => count > 1).length;
   return status?.outcome === 'Succeeded' ? { ...times, twice } : null;
 }
 
 async function measureRestart(
-  fleet: StartingFleet,
+  testApp: StartingWorkload,
   operator: Operator,
   version: string,
 ): Promise<Round | null> {
   await operator.settle();
-  await fleet.waitForReadyPods(PODS);
-  const { rollout = 0 } = fleet.status();
-  const before = fleet.pods().map(({ metadata }) => metadata.uid);
-  const podsSeenBefore = fleet.seen().size;
-  await fleet.edit(version);
+  await testApp.waitForReadyPods(PODS);
+  const { rollout = 0 } = testApp.status();
+  const before = testApp.pods().map(({ metadata }) => metadata.uid);
+  const podsSeenBefore = testApp.seen().size;
+  await testApp.edit(version);
   const times = await killWhen(
     operator,
-    () => before.filter((uid) => isReplaced(fleet.seen().get(uid))).length,
+    () => before.filter((uid) => isReplaced(testApp.seen().get(uid))).length,
   );
-  await fleet.until(
+  await testApp.until(
     'the rollout has ended',
     (status) => status.rollout === rollout + 1 && status.outcome !== undefined,
   );
-  await fleet.waitForReadyPods(PODS);
+  await testApp.waitForReadyPods(PODS);
   // `seen` has every pod that has ever existed. The rollout should add exactly PODS new ones.
-  const twice = fleet.seen().size - podsSeenBefore - PODS;
-  return fleet.status().outcome === 'Succeeded' ? { ...times, twice } : null;
+  const twice = testApp.seen().size - podsSeenBefore - PODS;
+  return testApp.status().outcome === 'Succeeded' ? { ...times, twice } : null;
 }
 
 /** Returns true if the operator has detached or deleted the pod. */

@@ -7,14 +7,14 @@ import { sayReasons } from '../../lib/model/reasons.ts';
 import type { Situation, TargetPod } from '../../lib/model/situation.ts';
 import { plan } from '../../operator/plan/steps/index.ts';
 import {
-  aFleet,
+  aCluster,
   aPolicy,
   apply,
   askedPods,
-  type Fleet,
+  type FakeCluster,
   join,
   refuse,
-} from '../../test/node-only/fleet/index.ts';
+} from '../../test/node-only/fake-cluster/index.ts';
 import { type Findings, median } from './findings.ts';
 
 const PODS = 10_000;
@@ -64,43 +64,43 @@ function measurePlan(situation: Situation): readonly number[] {
  */
 function moments(): ReadonlyMap<string, Situation> {
   const found = new Map<string, Situation>();
-  const fleet = createFleet('100%');
-  const recordMoment = (name: string) => found.set(name, fleet.situation());
+  const fake = createTestApp('100%');
+  const recordMoment = (name: string) => found.set(name, fake.situation());
   recordMoment('at rest');
 
-  fleet.source = { kind: 'present', revision: 'r2' };
+  fake.source = { kind: 'present', revision: 'r2' };
   recordMoment('an edit is seen');
-  fleet.reconcile();
-  fleet.reconcile();
+  fake.reconcile();
+  fake.reconcile();
   recordMoment('canary asked');
-  answerAll(fleet, apply);
-  advanceToNextWave(fleet);
+  answerAll(fake, apply);
+  advanceToNextWave(fake);
   recordMoment('wave 2: 5,000 to ask');
-  fleet.reconcile();
+  fake.reconcile();
   recordMoment('wave 2: 5,000 asked');
-  for (const pod of askedPods(fleet).slice(0, PODS / 4)) apply(fleet, pod);
+  for (const pod of askedPods(fake).slice(0, PODS / 4)) apply(fake, pod);
   recordMoment('wave 2: half answered');
-  answerAll(fleet, apply);
-  fleet.reconcile();
+  answerAll(fake, apply);
+  fake.reconcile();
   recordMoment('wave 2 bakes');
-  advanceToNextWave(fleet);
+  advanceToNextWave(fake);
   recordMoment('wave 3: 5,000 to ask');
-  fleet.reconcile();
+  fake.reconcile();
   recordMoment('wave 3: 5,000 asked');
-  const situation = fleet.situation();
-  const restarted = { ready: false, unreadySince: fleet.now, startedAt: [fleet.now] };
+  const situation = fake.situation();
+  const restarted = { ready: false, unreadySince: fake.now, startedAt: [fake.now] };
   const pods = situation.pods.map((pod) => ({ ...pod, ...restarted }));
   found.set('wave 3: all apps are starting', { ...situation, pods });
-  answerAll(fleet, (it, pod) =>
+  answerAll(fake, (it, pod) =>
     refuse(it, pod, `unknown key "timeout" in line ${it.scriptedPods.size}`),
   );
   recordMoment('wave 3: all refused');
-  fleet.reconcile();
+  fake.reconcile();
   recordMoment('way back: 10,000 to ask');
-  fleet.reconcile();
+  fake.reconcile();
   recordMoment('way back: asked');
 
-  const limitedFleet = createFleet('25%');
+  const limitedFleet = createTestApp('25%');
   limitedFleet.source = { kind: 'present', revision: 'r2' };
   limitedFleet.reconcile();
   limitedFleet.reconcile();
@@ -111,32 +111,32 @@ function moments(): ReadonlyMap<string, Situation> {
 }
 
 /** The pods run r1, which is stable. Names and uids are as long as real ones. */
-function createFleet(maxUnavailable: '25%' | '100%'): Fleet {
-  const fleet = aFleet(0, aPolicy({ maxUnavailable }));
-  fleet.reconcile();
+function createTestApp(maxUnavailable: '25%' | '100%'): FakeCluster {
+  const fake = aCluster(0, aPolicy({ maxUnavailable }));
+  fake.reconcile();
   for (let i = 0; i < PODS; i++) {
     const hex = (i * HASH_MULTIPLIER).toString(16).padStart(12, '0').slice(-12);
-    join(fleet, `checkout-7d4b9c6f58-${hex.slice(-5)}-${i}`, {
+    join(fake, `checkout-7d4b9c6f58-${hex.slice(-5)}-${i}`, {
       uid: `0f8fad5b-d9cb-469f-a165-${hex}`,
     });
   }
-  fleet.reconcile();
-  fleet.now += 1000;
-  return fleet;
+  fake.reconcile();
+  fake.now += 1000;
+  return fake;
 }
 
-function answerAll(fleet: Fleet, answer: (fleet: Fleet, pod: TargetPod) => void): void {
-  fleet.now += 1000;
-  for (const pod of askedPods(fleet)) answer(fleet, pod);
+function answerAll(fake: FakeCluster, answer: (fake: FakeCluster, pod: TargetPod) => void): void {
+  fake.now += 1000;
+  for (const pod of askedPods(fake)) answer(fake, pod);
 }
 
 /** Advances the clock until the next wave opens. No pod of that wave has an assignment yet. */
-function advanceToNextWave(fleet: Fleet): void {
-  const wave = fleet.progress?.wave ?? 0;
-  for (let tries = 0; fleet.progress?.wave === wave; tries++) {
+function advanceToNextWave(fake: FakeCluster): void {
+  const wave = fake.progress?.wave ?? 0;
+  for (let tries = 0; fake.progress?.wave === wave; tries++) {
     if (tries === 5)
-      throw new Error(`wave ${wave + 1} does not end: ${sayReasons(fleet.progress.reasons)}`);
-    fleet.now += 30_000;
-    fleet.progress = plan(fleet.situation()).progress;
+      throw new Error(`wave ${wave + 1} does not end: ${sayReasons(fake.progress.reasons)}`);
+    fake.now += 30_000;
+    fake.progress = plan(fake.situation()).progress;
   }
 }

@@ -9,10 +9,10 @@ import { installOperator, USUAL_LEASE } from '../../test/support/operator.ts';
 import {
   APPROVAL,
   all,
-  createReleasedFleet,
+  createReleasedWorkload,
   ORDERS,
-  type ReleasedFleet,
-} from '../../test/support/released-fleet.ts';
+  type ReleasedWorkload,
+} from '../../test/support/released-workload.ts';
 import { type Findings, median } from './findings.ts';
 import { operatorsRequests } from './operator.ts';
 
@@ -49,9 +49,9 @@ export async function releasesBench(): Promise<Findings> {
       spec: { strategy: { type: 'RollingUpdate' } },
       policy,
     };
-    const plain = await createReleasedFleet('restart', 'bench-plain', shape, cluster);
+    const plain = await createReleasedWorkload('restart', 'bench-plain', shape, cluster);
     await plain.kubectl('delete', 'reloadpolicy', 'web');
-    const managed = await createReleasedFleet('restart', 'bench-ours', shape, cluster);
+    const managed = await createReleasedWorkload('restart', 'bench-ours', shape, cluster);
     const rows = [];
     for (const { change, valuesOf, target } of CHANGES) {
       const rounds: { plain: number; managed: number }[] = [];
@@ -92,10 +92,13 @@ export async function releasesBench(): Promise<Findings> {
 }
 
 /** Returns seconds. Afterwards the old pods are gone, so that they do not slow the next round. */
-async function timeRelease(fleet: ReleasedFleet, values: Record<string, string>): Promise<number> {
+async function timeRelease(
+  testApp: ReleasedWorkload,
+  values: Record<string, string>,
+): Promise<number> {
   const start = performance.now();
-  await fleet.upgrade(values, { wait: false });
-  await fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=5m');
+  await testApp.upgrade(values, { wait: false });
+  await testApp.kubectl('rollout', 'status', 'deployment/web', '--timeout=5m');
   const seconds = (performance.now() - start) / 1000;
   await sleep(5_000);
   return seconds;
@@ -109,20 +112,20 @@ async function timeRelease(fleet: ReleasedFleet, values: Record<string, string>)
 async function countRequestsWhileHeld(cluster: Cluster): Promise<number> {
   const count = () =>
     operatorsRequests().filter(({ namespace }) => namespace.startsWith('bench-held')).length;
-  const waiting = await createReleasedFleet(
+  const waiting = await createReleasedWorkload(
     'restart',
     'bench-held-waiting',
     { policy: APPROVAL },
     cluster,
   );
-  const refused = await createReleasedFleet(
+  const refused = await createReleasedWorkload(
     'restart',
     'bench-held-refused',
     { policy: ORDERS },
     cluster,
   );
-  for (const fleet of [waiting, refused])
-    await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+  for (const testApp of [waiting, refused])
+    await testApp.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
   await waiting.awaitsApproval();
   // Wait until both pods are serving version v1 with config 1 again.
   await refused.isRefused(...all(2, 'v1 1'));

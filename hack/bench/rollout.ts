@@ -5,7 +5,10 @@
 
 import { kubectl } from '../../test/support/kubectl.ts';
 import { installOperator, USUAL_LEASE } from '../../test/support/operator.ts';
-import { createStartingFleet, type StartingFleet } from '../../test/support/starting-fleet.ts';
+import {
+  createStartingWorkload,
+  type StartingWorkload,
+} from '../../test/support/starting-workload.ts';
 import { type BenchCluster, type Findings, median } from './findings.ts';
 import { waitUntil } from './measure.ts';
 
@@ -21,13 +24,13 @@ export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
   const createFleet = async (namespace: string, handle: object) => {
     const policy = { handle, waves: [{ upTo: '100%', bake: '0s' }] };
     // `filesAlone`: the app takes no environment variables from its config, so it can hot reload.
-    const fleet = await createStartingFleet(
+    const testApp = await createStartingWorkload(
       namespace,
       { replicas: PODS, policy, filesAlone: true },
       cluster,
     );
-    cluster.after(fleet.close);
-    return fleet;
+    cluster.after(testApp.close);
+    return testApp;
   };
   const reloading = await createFleet('bench-hot-reload', {
     http: { port: 8080, path: '/', method: 'GET' },
@@ -60,27 +63,27 @@ export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
  * Edits the config, and returns the seconds until all pods have the edit. The bake does not count:
  * without `verify`, it waits for the handle's timeout and for the probe.
  */
-async function rollOut(fleet: StartingFleet, version: string): Promise<number> {
-  const { rollout = 0 } = fleet.status();
+async function rollOut(testApp: StartingWorkload, version: string): Promise<number> {
+  const { rollout = 0 } = testApp.status();
   const start = performance.now();
-  await fleet.edit(version);
-  const hasEnded = () => fleet.status().outcome !== undefined;
+  await testApp.edit(version);
+  const hasEnded = () => testApp.status().outcome !== undefined;
   await waitUntil(
-    `${fleet.namespace} has the edit`,
+    `${testApp.namespace} has the edit`,
     () =>
-      fleet.status().rollout === rollout + 1 &&
-      (fleet.status().bakeStartTime !== undefined || hasEnded()),
+      testApp.status().rollout === rollout + 1 &&
+      (testApp.status().bakeStartTime !== undefined || hasEnded()),
   );
   const seconds = (performance.now() - start) / 1000;
-  await waitUntil(`the rollout in ${fleet.namespace} has ended`, hasEnded);
-  const { outcome, message } = fleet.status();
+  await waitUntil(`the rollout in ${testApp.namespace} has ended`, hasEnded);
+  const { outcome, message } = testApp.status();
   if (outcome !== 'Succeeded')
-    throw new Error(`the rollout in ${fleet.namespace} ended ${outcome}: ${message}`);
+    throw new Error(`the rollout in ${testApp.namespace} ended ${outcome}: ${message}`);
   return seconds;
 }
 
 /** The baseline: `kubectl rollout restart`, with the same strategy. Returns seconds. */
-async function restartByHand({ namespace, waitForReadyPods }: StartingFleet): Promise<number> {
+async function restartByHand({ namespace, waitForReadyPods }: StartingWorkload): Promise<number> {
   const start = performance.now();
   await kubectl(['rollout', 'restart', 'deployment/web', '-n', namespace]);
   await kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, '--timeout=5m']);

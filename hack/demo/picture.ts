@@ -2,8 +2,8 @@
 
 import { writeFileSync } from 'node:fs';
 import type { Span } from '../../operator/report/traces/spans.ts';
-import { aFleet, aPolicy, change } from '../../test/node-only/fleet/index.ts';
-import { trace } from '../../test/node-only/fleet/trace.ts';
+import { aCluster, aPolicy, change } from '../../test/node-only/fake-cluster/index.ts';
+import { trace } from '../../test/node-only/fake-cluster/trace.ts';
 import { blocksOf } from '../../test/support/pages.ts';
 
 const PAGE = 'docs/tutorials/quickstart.md';
@@ -93,20 +93,20 @@ function spansOfRollout(): readonly Span[] {
     { ...wave, upTo: 1 },
     { ...wave, upTo: '100%', approval: true },
   ] as const;
-  const fleet = aFleet(4, aPolicy({ waves, gates: [{ kind: 'job', name: 'errors' }] as never }));
-  fleet.reconcile();
-  for (const { name } of fleet.scriptedPods.values())
-    change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
-  fleet.reconcile();
-  fleet.source = { kind: 'present', revision: 'r2' };
-  return trace(fleet, 40, {
+  const fake = aCluster(4, aPolicy({ waves, gates: [{ kind: 'job', name: 'errors' }] as never }));
+  fake.reconcile();
+  for (const { name } of fake.scriptedPods.values())
+    change(fake, name, { running: { revision: 'r1', at: fake.now, proof: 'Booted' } });
+  fake.reconcile();
+  fake.source = { kind: 'present', revision: 'r2' };
+  return trace(fake, 40, {
     refusalOf: ({ name, asked }, second) => {
       const isRefusal = name === 'pod-3' && second >= APPROVAL_SECOND && asked?.revision === 'r2';
       return isRefusal ? REFUSAL : undefined;
     },
     happen: (second) => {
       const approve = second < APPROVAL_SECOND ? null : { by: 'alice', reason: null, wave: 2 };
-      fleet.actions = { abort: null, pause: null, promote: null, approve };
+      fake.actions = { abort: null, pause: null, promote: null, approve };
     },
   });
 }

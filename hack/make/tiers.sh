@@ -131,7 +131,7 @@ PROGRAMS_WITH_TESTS='crds,lib,operator,sidecar,external,cli,hack'
 units() {
   local shards=$((2 * JOBS)) shard pids=() failed=0 name='!(*.memory|*.slow).test.ts'
   select_files "{$PROGRAMS_WITH_TESTS}/**/$name" "test/$name" \
-    "test/node-only/{fleet,old-sidecars,outages,scenarios}/**/$name" "test/{support,on-cluster/twin,third-party/apps}/**/$name"
+    "test/node-only/{fake-cluster,old-sidecars,outages,scenarios}/**/$name" "test/{support,on-cluster/twin,third-party/apps}/**/$name"
   [ -z "${UNIT_FOLDER:-}" ] || { select_files "$UNIT_FOLDER/**/$name" && shards=1; }
   # V8 reports no branches for code from the compile cache.
   [ -z "${COVERAGE_DATA:-}" ] || local -x NODE_V8_COVERAGE=$COVERAGE_DATA NODE_DISABLE_COMPILE_CACHE=1

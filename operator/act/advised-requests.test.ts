@@ -5,7 +5,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { INITIAL_PROGRESS, type Progress } from '../../lib/model/progress.ts';
 import type { Situation } from '../../lib/model/situation.ts';
 import { revisionName } from '../../lib/sources/content.ts';
-import { aRestartingFleet } from '../../test/node-only/fleet/index.ts';
+import { aRestartingCluster } from '../../test/node-only/fake-cluster/index.ts';
 import { acceptsUndo } from './advised-requests.ts';
 
 function aRevision(config: string, secret: string) {
@@ -32,7 +32,7 @@ const policy = {
 const MISSING = { source: { kind: 'held', reason: 'SourceMissing', message: 'gone' } } as const;
 
 async function aSubject(changes: Partial<Situation>) {
-  return { policy, situation: { ...(await aRestartingFleet(1)).situation(), ...changes } };
+  return { policy, situation: { ...(await aRestartingCluster(1)).situation(), ...changes } };
 }
 
 function rolloutFrom({ name, sources }: typeof STABLE) {

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { failed, type WorkResult } from '../state/work.ts';
 import { finishUntil, outcomes } from '../testing/ending.ts';
-import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
+import { aRunningPod, assigned } from '../testing/fake-pod.ts';
 
 describe('an app that is not running', () => {
   const appAbsent: WorkResult = {

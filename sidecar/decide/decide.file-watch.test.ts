@@ -10,7 +10,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { finishUntil, outcomes, refuse } from '../testing/ending.ts';
-import { aRunningPod, assigned } from '../testing/fleet-of-one.ts';
+import { aRunningPod, assigned } from '../testing/fake-pod.ts';
 
 /** The app keeps its old config when it is given the revision `bad`. */
 const rejectsBad = (content: string) => (content === 'bad' ? 'keeps' : 'takes');

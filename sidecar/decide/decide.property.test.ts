@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { assigned, type FleetOfOne, fleetOfOne } from '../testing/fleet-of-one.ts';
+import { assigned, type FakePod, fakePod } from '../testing/fake-pod.ts';
 
-type Action = (fleet: FleetOfOne) => void;
+type Action = (fleet: FakePod) => void;
 
 const contents = ['r1', 'r2', 'r3', 'bad', 'deadly'] as const;
 /** The app rejects `bad` and keeps its old config, exits on `deadly`, and loads all others. */
@@ -48,7 +48,7 @@ for (const [app, watches] of [
   test(`for any order of events and an app that ${app}: an attempt reloads at most once, acks are truthful, and the pod ends on the assigned or last good revision`, () => {
     fc.assert(
       fc.property(fc.array(action, { maxLength: 120, size: 'max' }), (actions) => {
-        const fleet = fleetOfOne(behaviour, watches);
+        const fleet = fakePod(behaviour, watches);
         for (const [, act] of actions) {
           const ackCount = fleet.acks.length;
           act(fleet);
@@ -67,7 +67,7 @@ for (const [app, watches] of [
     );
   });
 
-function assertInvariants(fleet: FleetOfOne, firstNewAck: number): void {
+function assertInvariants(fleet: FakePod, firstNewAck: number): void {
   // The rollback after a refusal counts as a separate reload: `r1 after bad 1.1`.
   assert.equal(new Set(fleet.fires).size, fleet.fires.length, `fired twice: ${fleet.fires.join()}`);
   for (const { outcome, content, running, runningThen } of fleet.acks.slice(firstNewAck)) {

@@ -6,18 +6,18 @@ import type { Handle } from '../../lib/protocol/protocol.ts';
 import { buildHello } from '../link/operator-frames.ts';
 import { type Failure, failed } from '../state/work.ts';
 import { finishUntil, outcomes } from '../testing/ending.ts';
-import { aRunningPod, assigned, type FleetOfOne } from '../testing/fleet-of-one.ts';
+import { aRunningPod, assigned, type FakePod } from '../testing/fake-pod.ts';
 
 const UNCAUGHT: Failure = { ...failed('app 7 has no handler for SIGHUP'), obstacle: 'Uncaught' };
 const CLOSED = failed('nothing listens on port 8080', { absent: true });
 
-function failPrecheck(fleet: FleetOfOne, failure: Failure): void {
+function failPrecheck(fleet: FakePod, failure: Failure): void {
   finishUntil(fleet, 'precheck');
   fleet.finish(failure);
   fleet.settle();
 }
 
-function lastObstacle({ acks }: FleetOfOne) {
+function lastObstacle({ acks }: FakePod) {
   const outcome = acks.at(-1)?.outcome;
   return outcome?.kind === 'refused' ? outcome.obstacle : 'not refused';
 }

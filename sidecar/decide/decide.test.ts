@@ -15,7 +15,7 @@ import { describe, test } from 'node:test';
 import { buildHello } from '../link/operator-frames.ts';
 import type { WorkResult } from '../state/work.ts';
 import { finishUntil, outcomes, refuse } from '../testing/ending.ts';
-import { aRunningPod, assigned, type FleetOfOne, fleetOfOne } from '../testing/fleet-of-one.ts';
+import { aRunningPod, assigned, type FakePod, fakePod } from '../testing/fake-pod.ts';
 
 /** The app keeps its old config when it is given the revision `bad`. */
 const rejectsBad = (content: string) => (content === 'bad' ? 'keeps' : 'takes');
@@ -44,7 +44,7 @@ describe('a pod that is given an assignment', () => {
   });
 
   test('fires nothing before the startup probe has passed once', () => {
-    const fleet = fleetOfOne();
+    const fleet = fakePod();
     fleet.post(assigned('r1', '1.1'));
     fleet.settle();
     fleet.post(assigned('r2', '2.1'));
@@ -54,7 +54,7 @@ describe('a pod that is given an assignment', () => {
   });
 
   test('does not let the app start while its files are being swapped', () => {
-    const fleet = fleetOfOne();
+    const fleet = fakePod();
     fleet.post(assigned('r1', '1.1'));
     fleet.settle();
     fleet.post(assigned('r2', '2.1'));
@@ -86,7 +86,7 @@ describe('a pod that is given an assignment', () => {
   });
 
   test('adopts the files of the bootstrap volume under their name', () => {
-    const fleet = fleetOfOne();
+    const fleet = fakePod();
     fleet.bootstrap('r1');
     fleet.start();
     fleet.post(assigned('r1', '1.1'));
@@ -437,7 +437,7 @@ test('a sidecar that is killed during a rollback, before the reload, reports no 
 });
 
 function assignWithVerifyResult(
-  fleet: FleetOfOne,
+  fleet: FakePod,
   content: string,
   attempt: string,
   verifyResult: WorkResult,

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
 import type { Effect } from '../state/work.ts';
-import { assigned } from '../testing/fleet-of-one.ts';
+import { assigned } from '../testing/fake-pod.ts';
 import { createDriver } from './drive.ts';
 
 test('a decision is written to the journal before it is carried out', () => {

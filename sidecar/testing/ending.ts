@@ -2,18 +2,18 @@
 
 import assert from 'node:assert/strict';
 import type { WorkResult } from '../state/work.ts';
-import type { FleetOfOne } from './fleet-of-one.ts';
+import type { FakePod } from './fake-pod.ts';
 
 /**
  * Finishes one piece of work after another, until work of this kind, such as `swap`, is pending.
  */
-export function finishUntil(fleet: FleetOfOne, kind: string): void {
+export function finishUntil(fleet: FakePod, kind: string): void {
   for (let i = 0; fleet.pending() !== kind && i < 20; i++) fleet.finish();
   assert.equal(fleet.pending(), kind);
 }
 
 /** One line for each ack that the sidecar has sent, such as `r2 applied Confirmed`. */
-export function outcomes(fleet: FleetOfOne): string[] {
+export function outcomes(fleet: FakePod): string[] {
   return fleet.acks.map(
     ({ revision, outcome }) =>
       `${revision} ${outcome.kind} ${outcome.kind === 'applied' ? outcome.proof : outcome.message}`,

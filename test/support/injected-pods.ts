@@ -1,10 +1,10 @@
 /** Helpers for tests in which the webhook injects the sidecar. */
 
 import type { Pod } from './containers.ts';
-import type { Fleet, Kind } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
-import { nginxFleet } from './nginx-fleet.ts';
-import { plainFleet } from './plain-fleet.ts';
+import { nginxKind } from './nginx-kind.ts';
+import { plainKind } from './plain-kind.ts';
+import type { Kind, TestApp } from './test-app.ts';
 
 export const CONFIGURATION = 'mutatingwebhookconfigurations.admissionregistration.k8s.io';
 
@@ -20,13 +20,13 @@ export function injectedFleet(replicas: number): Kind {
     { upTo: 1, bake: '2s' },
     { upTo: '100%', bake: '0s' },
   ];
-  return plainFleet(nginxFleet({ replicas, waves, maxUnavailable: 2 }));
+  return plainKind(nginxKind({ replicas, waves, maxUnavailable: 2 }));
 }
 
 /** Creates a pod in a dry run, and returns whether it got the sidecar. */
-export async function isInjected(fleet: Fleet): Promise<boolean> {
-  const made = await fleet.cluster.kube.create<Pod>(
-    `/api/v1/namespaces/${fleet.namespace}/pods`,
+export async function isInjected(testApp: TestApp): Promise<boolean> {
+  const made = await testApp.cluster.kube.create<Pod>(
+    `/api/v1/namespaces/${testApp.namespace}/pods`,
     JSON.parse(aPod('tried')),
     {
       query: { dryRun: 'All' },
@@ -43,8 +43,8 @@ export function hasSidecar(pod: object): boolean {
 }
 
 /** The message of the policy's Protected condition. */
-export function messageOf(fleet: Fleet): string {
-  return fleet.status().conditions?.find(({ type }) => type === 'Protected')?.message ?? '';
+export function messageOf(testApp: TestApp): string {
+  return testApp.status().conditions?.find(({ type }) => type === 'Protected')?.message ?? '';
 }
 
 /**

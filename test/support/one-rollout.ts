@@ -5,19 +5,19 @@
 
 import assert from 'node:assert/strict';
 import type { Reload } from '../../crds/reload.ts';
-import { appConfig } from './app-fleet.ts';
 import { pidOf, restartsOf } from './containers.ts';
-import { each, type Fleet, type ReloadCounts, since } from './fleet.ts';
+import { appConfig } from './node-kind.ts';
+import { each, type ReloadCounts, since, type TestApp } from './test-app.ts';
 import { until } from './until.ts';
 
 /** Each app's reload count before a rollout, and the rollout's number. */
 export type Start = { readonly old: ReloadCounts; readonly rollout: number };
 
 /** Waits for two replicas of the operator, and until all pods are Ready and connected. */
-export async function atRest(fleet: Fleet): Promise<Start> {
-  await fleet.operator.settle();
-  await fleet.waitForReadyPods(fleet.replicas);
-  return { old: fleet.reloadCounts(), rollout: (fleet.status().rollout ?? 0) + 1 };
+export async function atRest(testApp: TestApp): Promise<Start> {
+  await testApp.operator.settle();
+  await testApp.waitForReadyPods(testApp.replicas);
+  return { old: testApp.reloadCounts(), rollout: (testApp.status().rollout ?? 0) + 1 };
 }
 
 /** The canary keeps baking until the test changes the waves, so the test cannot miss the bake. */
@@ -35,10 +35,10 @@ export const SHORT_BAKE = {
 };
 
 /** The distinct start times of the canary's bake, from all statuses so far. */
-export function canaryBakeStarts(fleet: Fleet): readonly string[] {
+export function canaryBakeStarts(testApp: TestApp): readonly string[] {
   return [
     ...new Set(
-      fleet
+      testApp
         .statuses()
         .flatMap(({ wave, bakeStartTime }) => (wave === 1 && bakeStartTime ? [bakeStartTime] : [])),
     ),
@@ -47,32 +47,32 @@ export function canaryBakeStarts(fleet: Fleet): readonly string[] {
 
 /** Applies an edit, waits until the canary is baking, and returns the canary's name. */
 export async function canaryBakes(
-  fleet: Fleet,
+  testApp: TestApp,
   { old, rollout }: Start,
   version: string,
 ): Promise<string> {
-  await fleet.edit(appConfig(version));
-  await fleet.until(
+  await testApp.edit(appConfig(version));
+  await testApp.until(
     'the canary bakes',
     (it) => it.rollout === rollout && it.wave === 1 && it.bakeStartTime !== undefined,
   );
-  return canaryOf(fleet, old);
+  return canaryOf(testApp, old);
 }
 
 /** Applies an edit, waits until one app starts to reload, and returns its pod's name. */
 export async function canaryIsTold(
-  fleet: Fleet,
+  testApp: TestApp,
   { old }: Start,
   version: string,
   more: object = {},
 ): Promise<string> {
-  await fleet.edit(appConfig(version, more));
-  await fleet.waitForReloads(old, 1);
-  return canaryOf(fleet, old);
+  await testApp.edit(appConfig(version, more));
+  await testApp.waitForReloads(old, 1);
+  return canaryOf(testApp, old);
 }
 
-function canaryOf(fleet: Fleet, old: ReloadCounts): string {
-  const [canary, ...more] = Object.entries(since(old, fleet.reloadCounts())).flatMap(
+function canaryOf(testApp: TestApp, old: ReloadCounts): string {
+  const [canary, ...more] = Object.entries(since(old, testApp.reloadCounts())).flatMap(
     ([name, count]) => (count > 0 ? [name] : []),
   );
   assert.ok(canary !== undefined && more.length === 0, 'there is one canary');
@@ -81,32 +81,36 @@ function canaryOf(fleet: Fleet, old: ReloadCounts): string {
 
 /** Asserts that the rollout succeeds and that every app reloads exactly once. */
 export async function succeeds(
-  fleet: Fleet,
+  testApp: TestApp,
   { old, rollout }: Start,
   version: string,
 ): Promise<void> {
-  const reload = await fleet.ended(rollout);
+  const reload = await testApp.ended(rollout);
   assert.equal(reload.status?.outcome, 'Succeeded', reload.status?.message);
-  await fleet.serves(version);
-  assert.deepEqual(await fleet.waitForReloads(old, Object.keys(old).length), each(old, 1));
-  await fleet.assertNoReloadsSince(fleet.reloadCounts());
-  assert.equal(fleet.status().rollout, rollout);
+  await testApp.serves(version);
+  assert.deepEqual(await testApp.waitForReloads(old, Object.keys(old).length), each(old, 1));
+  await testApp.assertNoReloadsSince(testApp.reloadCounts());
+  assert.equal(testApp.status().rollout, rollout);
 }
 
 /** The reload counts of all other pods since the start. */
-export function reloadCountsExcept(pod: string, fleet: Fleet, { old }: Start): readonly number[] {
-  return Object.entries(since(old, fleet.reloadCounts())).flatMap(([name, count]) =>
+export function reloadCountsExcept(
+  pod: string,
+  testApp: TestApp,
+  { old }: Start,
+): readonly number[] {
+  return Object.entries(since(old, testApp.reloadCounts())).flatMap(([name, count]) =>
     name === pod ? [] : [count],
   );
 }
 
 /** Freezes the sidecars of these pods while `act` runs. Their connections stay open. */
 export async function whileSilent(
-  fleet: Fleet,
+  testApp: TestApp,
   names: readonly string[],
   act: () => Promise<void>,
 ): Promise<void> {
-  const pids = names.map((name) => pidOf(fleet.pod(name), 'fleet-reload'));
+  const pids = names.map((name) => pidOf(testApp.pod(name), 'fleet-reload'));
   for (const pid of pids) process.kill(pid, 'SIGSTOP');
   try {
     await act();
@@ -131,22 +135,22 @@ const REFUSED =
  * Asserts a rollback to v1 in a fleet of three apps that watch their files, after the canary
  * ignored the edit. The canary sees two file swaps: to the candidate, and back to stable.
  */
-export async function goesBack(fleet: Fleet, start: Start, canary: string): Promise<void> {
-  const reload = await fleet.ended(start.rollout);
+export async function goesBack(testApp: TestApp, start: Start, canary: string): Promise<void> {
+  const reload = await testApp.ended(start.rollout);
   assert.equal(reload.status?.outcome, 'RolledBack', reload.status?.message);
   assert.match(reload.status?.message ?? '', REFUSED);
   assertLastedAtLeast(reload, 6_000);
-  await fleet.waitForReadyPods(3);
-  await fleet.serves('v1');
-  assert.equal((await fleet.waitForReloads(start.old, 2))[canary], 2);
-  assert.deepEqual(reloadCountsExcept(canary, fleet, start), [0, 0]);
+  await testApp.waitForReadyPods(3);
+  await testApp.serves('v1');
+  assert.equal((await testApp.waitForReloads(start.old, 2))[canary], 2);
+  assert.deepEqual(reloadCountsExcept(canary, testApp, start), [0, 0]);
 }
 
-export async function killSidecar(fleet: Fleet, name: string): Promise<void> {
-  const restarts = restartsOf(fleet.pod(name), 'fleet-reload');
-  process.kill(pidOf(fleet.pod(name), 'fleet-reload'), 'SIGKILL');
+export async function killSidecar(testApp: TestApp, name: string): Promise<void> {
+  const restarts = restartsOf(testApp.pod(name), 'fleet-reload');
+  process.kill(pidOf(testApp.pod(name), 'fleet-reload'), 'SIGKILL');
   await until(
     'its sidecar is started again',
-    () => restartsOf(fleet.pod(name), 'fleet-reload') > restarts,
+    () => restartsOf(testApp.pod(name), 'fleet-reload') > restarts,
   );
 }

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { isReady, type Pod, SOME_CPU } from './containers.ts';
 import { plugin } from './plugin.ts';
 import { configOf, createShop, POD_SECURITY, workloadOf } from './shop.ts';
-import { ask } from './starting-fleet.ts';
+import { ask } from './starting-workload.ts';
 import type { Stage } from './story.ts';
 import { HANG_MS, PROBE_TIMEOUT_SECONDS } from './until.ts';
 

@@ -5,9 +5,9 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isReady, type Pod, SOME_CPU } from './containers.ts';
-import { makeUnlabelled } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
 import type { Stage } from './story.ts';
+import { makeUnlabelled } from './test-app.ts';
 import { until } from './until.ts';
 
 export const API = 'fleetreload.dev/v1alpha1';

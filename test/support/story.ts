@@ -11,9 +11,9 @@ import type { KubeObject } from '../../lib/kube/client.ts';
 import { type Cluster, createCluster } from './cluster.ts';
 import { keepNamespaceText } from './cluster-text.ts';
 import { linesOf } from './containers.ts';
-import { createFleet, type Fleet, type Kind } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
 import { installOperator, type Operator } from './operator.ts';
+import { createTestApp, type Kind, type TestApp } from './test-app.ts';
 
 /**
  * The fixtures of a story. `namespace` is only a name: the story creates the namespace itself,
@@ -66,11 +66,11 @@ export function story(
  *     story('a good edit reaches every pod', async (fleet) => { … });
  */
 export function storiesOf(kind: Kind, options: StoryOptions = {}) {
-  return (title: string, act: (fleet: Fleet, t: TestContext) => Promise<void>): void =>
+  return (title: string, act: (testApp: TestApp, t: TestContext) => Promise<void>): void =>
     story(
       title,
       async ({ namespace, cluster, operator, t }) =>
-        act(await createFleet(namespace, kind, cluster, operator), t),
+        act(await createTestApp(namespace, kind, cluster, operator), t),
       options,
     );
 }

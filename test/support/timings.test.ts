@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { appFleet } from './app-fleet.ts';
+import { nodeKind } from './node-kind.ts';
 import { configOf, workloadOf } from './shop.ts';
 import { withDefaultTimings } from './timings.ts';
 
@@ -12,7 +12,7 @@ test('a workload in a list loses its short timings, and starts and stops slowly'
 
 test('the app gets the default probe, and our sidecar keeps its own', () => {
   const shape = { replicas: 1, waves: '[]', maxUnavailable: 1, reloadMs: 0 };
-  const text = withDefaultTimings(appFleet({ ...shape, source: 'Secret' }).manifests.pods);
+  const text = withDefaultTimings(nodeKind({ ...shape, source: 'Secret' }).manifests.pods);
   assert.match(text, /"readinessProbe":\{"httpGet":\{[^}]*\}\}/);
   assert.match(text, /"startupProbe":\{"httpGet":\{[^}]*\},"periodSeconds":1/);
 });

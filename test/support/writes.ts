@@ -1,6 +1,6 @@
-import type { Fleet } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
 import { SYSTEM } from './operator.ts';
+import type { TestApp } from './test-app.ts';
 
 /**
  * A snapshot of write counters and resource versions. Two equal snapshots mean that nothing was
@@ -30,7 +30,7 @@ const VERSIONED_KINDS = [
   'reloads.fleetreload.dev',
 ];
 
-export async function writesOf({ namespace }: Fleet): Promise<Writes> {
+export async function writesOf({ namespace }: TestApp): Promise<Writes> {
   const requests = Object.fromEntries(
     COUNTED_KINDS.map((resource) => [`requests to write ${resource}`, 0]),
   );

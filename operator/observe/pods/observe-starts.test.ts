@@ -6,7 +6,7 @@ import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { exemptedBy } from '../../../lib/inject/eligibility.ts';
 import type { Exemption } from '../../../lib/model/starts.ts';
 import { type Pod, type RawPod, stripPod } from '../../../lib/workloads/pods.ts';
-import { aFleet } from '../../../test/node-only/fleet/index.ts';
+import { aCluster } from '../../../test/node-only/fake-cluster/index.ts';
 import { plan } from '../../plan/steps/index.ts';
 import { observeStarts } from './observe-starts.ts';
 
@@ -49,7 +49,7 @@ function exempt(selected: readonly Pod[], before: readonly Exemption[] = []) {
   const workloads = { selected, templates: [], workloadOf: () => undefined };
   const context = { isLabelled: () => true, now: () => now };
   const starts = observeStarts(policyWith(before), workloads, context);
-  return plan({ ...aFleet(1).situation(), starts, now }).exempted;
+  return plan({ ...aCluster(1).situation(), starts, now }).exempted;
 }
 
 for (const [state, fault] of [

@@ -4,12 +4,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ComparisonVerdict } from '../../../lib/model/situation.ts';
 import {
-  aFleet,
+  aCluster,
   aPolicy,
   askedPods,
   change,
   recordMeasurement,
-} from '../../../test/node-only/fleet/index.ts';
+} from '../../../test/node-only/fake-cluster/index.ts';
 
 type Result = Omit<ComparisonVerdict, 'kind' | 'message'>;
 type Given = {
@@ -37,36 +37,36 @@ function rollOut(given: Given) {
     spread: null,
   }));
   const gates = [{ kind: 'errors', name: 'errors', dryRun: false }] as const;
-  const fleet = aFleet(size, aPolicy({ waves, gates }));
-  const names = [...fleet.scriptedPods.keys()];
+  const fake = aCluster(size, aPolicy({ waves, gates }));
+  const names = [...fake.scriptedPods.keys()];
   for (const name of names)
-    change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
-  fleet.reconcile();
-  fleet.source = { kind: 'present', revision: 'r2' };
+    change(fake, name, { running: { revision: 'r1', at: fake.now, proof: 'Booted' } });
+  fake.reconcile();
+  fake.source = { kind: 'present', revision: 'r2' };
   const reloads: { name: string; revision: string; at: number }[] = [];
-  const began = fleet.now;
+  const began = fake.now;
   let searchesLog = false;
   for (let second = 0; second < 400; second++) {
-    fleet.now += 1000;
-    const { measure } = fleet.reconcile();
-    const at = fleet.now;
-    for (const { name, asked } of askedPods(fleet)) {
+    fake.now += 1000;
+    const { measure } = fake.reconcile();
+    const at = fake.now;
+    for (const { name, asked } of askedPods(fake)) {
       const revision = asked?.revision ?? '';
       reloads.push({ name, revision, at });
-      change(fleet, name, { asked: null, running: { revision, at, proof: 'Confirmed' } });
+      change(fake, name, { asked: null, running: { revision, at, proof: 'Confirmed' } });
     }
     const other = names.find((it) => it !== reloads[0]?.name) ?? '';
     if (blinks && (second === 10 || second === 12))
-      change(fleet, other, { ready: second === 12, readySince: at });
+      change(fake, other, { ready: second === 12, readySince: at });
     if (measure === null) continue;
     searchesLog ||= measure.isAfterRollback === true && measure.swaps !== undefined;
     const [result, afterSeconds] = measure.isAfterRollback ? [back, seconds] : [fault, 25];
     if (at >= measure.since + 1000 * afterSeconds)
-      recordMeasurement(fleet, 'errors', { kind: 'compared', at, message: 'bad', ...result });
+      recordMeasurement(fake, 'errors', { kind: 'compared', at, message: 'bad', ...result });
   }
   const revisions = reloads.map(({ revision }) => revision).join();
   const pause = ((reloads[2]?.at ?? Infinity) - (reloads[1]?.at ?? began)) / 1000;
-  return { progress: fleet.progress, revisions, pause, searchesLog };
+  return { progress: fake.progress, revisions, pause, searchesLog };
 }
 
 for (const [fault, what] of [

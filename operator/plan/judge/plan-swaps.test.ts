@@ -4,12 +4,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Policy, Running } from '../../../lib/model/situation.ts';
 import {
-  aFleet,
+  aCluster,
   aPolicy,
   askedPods,
   change,
   recordMeasurement,
-} from '../../../test/node-only/fleet/index.ts';
+} from '../../../test/node-only/fake-cluster/index.ts';
 
 /** Rolls out r2, which the app rejects in the first `rejections` tries. */
 function rollOut(
@@ -25,24 +25,24 @@ function rollOut(
     approval: false,
     spread: null,
   }));
-  const fleet = aFleet(
+  const fake = aCluster(
     size,
     aPolicy({ waves, gates: [{ kind: 'errors', name: 'errors', dryRun: false }], ...policy }),
   );
-  for (const name of fleet.scriptedPods.keys())
-    change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
-  fleet.reconcile();
-  fleet.source = { kind: 'present', revision: 'r2' };
+  for (const name of fake.scriptedPods.keys())
+    change(fake, name, { running: { revision: 'r1', at: fake.now, proof: 'Booted' } });
+  fake.reconcile();
+  fake.source = { kind: 'present', revision: 'r2' };
   const reloads: { uid: string; revision: string; at: number }[] = [];
   const searches = new Map<string, readonly string[]>();
   for (let second = 0; second < 300; second++) {
-    fleet.now += 1000;
-    const { measure } = fleet.reconcile();
-    const at = fleet.now;
-    for (const { uid, name, asked } of askedPods(fleet)) {
+    fake.now += 1000;
+    const { measure } = fake.reconcile();
+    const at = fake.now;
+    for (const { uid, name, asked } of askedPods(fake)) {
       const revision = asked?.revision ?? '';
       reloads.push({ uid, revision, at });
-      change(fleet, name, {
+      change(fake, name, {
         asked: null,
         running: { revision, at, proof, ...marks },
       });
@@ -53,7 +53,7 @@ function rollOut(
       measure.swaps.flatMap(({ peers }) => peers),
     );
     if (measure.rollout <= rejections)
-      recordMeasurement(fleet, 'errors', {
+      recordMeasurement(fake, 'errors', {
         kind: 'compared',
         at,
         state: 'certain',
@@ -61,7 +61,7 @@ function rollOut(
         message: 'rejected',
       });
   }
-  return { progress: fleet.progress, reloads, searches };
+  return { progress: fake.progress, reloads, searches };
 }
 
 for (const size of [1, 6]) {

@@ -5,31 +5,31 @@ import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import type { ComparisonVerdict, Gate, SignalSource } from '../../../lib/model/situation.ts';
 import {
-  aRestartingFleet,
-  type Fleet,
+  aRestartingCluster,
+  type FakeCluster,
   measureGates,
   recordMeasurement,
-} from '../../../test/node-only/fleet/index.ts';
+} from '../../../test/node-only/fake-cluster/index.ts';
 
 const ERRORS: Gate = { kind: 'errors', name: 'errors', dryRun: false };
 const HTTP = { kind: 'answers', name: 'health', failures: 1 } as const;
 const BLIND = /no gate saw enough requests to tell whether they fail/;
 
-function setBakes(fleet: Fleet, bakeMs: number): void {
+function setBakes(fake: FakeCluster, bakeMs: number): void {
   const waves = ([1, '100%'] as const).map((upTo) => ({
     upTo,
     bakeMs,
     approval: false,
     spread: null,
   }));
-  fleet.policy = { ...fleet.policy, waves };
+  fake.policy = { ...fake.policy, waves };
 }
 
-async function createFleet(gates: readonly Gate[] = [ERRORS]): Promise<Fleet> {
-  const fleet = await aRestartingFleet(3);
-  fleet.policy = { ...fleet.policy, gates };
-  setBakes(fleet, 30_000);
-  fleet.checkPlan = ({ progress: before }, { progress }) => {
+async function createTestApp(gates: readonly Gate[] = [ERRORS]): Promise<FakeCluster> {
+  const fake = await aRestartingCluster(3);
+  fake.policy = { ...fake.policy, gates };
+  setBakes(fake, 30_000);
+  fake.checkPlan = ({ progress: before }, { progress }) => {
     if (isDeepStrictEqual(before?.signals, progress.signals)) return;
     assert.notEqual(
       progress.bakeStartedAt,
@@ -37,26 +37,26 @@ async function createFleet(gates: readonly Gate[] = [ERRORS]): Promise<Fleet> {
       'the record needs no write of its own',
     );
   };
-  return fleet;
+  return fake;
 }
 
 /** Rolls out an edit, in whose waves the gate `errors` reads `byWave`. */
 async function rollOut(
-  fleet: Fleet,
+  fake: FakeCluster,
   byWave: readonly SignalSource[][],
   state: ComparisonVerdict['state'] = 'alike',
   onSecond = () => {},
 ) {
-  const number = (fleet.progress?.rollout ?? 0) + 1;
-  fleet.text = `good ${number + 10}`;
-  fleet.check = () => {
-    measureGates(fleet);
-    const others = [...(fleet.measured?.measurements ?? [])].filter(([name]) => name !== 'errors');
-    fleet.measured &&= { ...fleet.measured, measurements: new Map(others) };
-    const signals = byWave[fleet.progress?.wave ?? 0] ?? [];
-    recordMeasurement(fleet, 'errors', {
+  const number = (fake.progress?.rollout ?? 0) + 1;
+  fake.text = `good ${number + 10}`;
+  fake.check = () => {
+    measureGates(fake);
+    const others = [...(fake.measured?.measurements ?? [])].filter(([name]) => name !== 'errors');
+    fake.measured &&= { ...fake.measured, measurements: new Map(others) };
+    const signals = byWave[fake.progress?.wave ?? 0] ?? [];
+    recordMeasurement(fake, 'errors', {
       kind: 'compared',
-      at: fleet.now,
+      at: fake.now,
       state,
       message: state,
       signals,
@@ -64,60 +64,57 @@ async function rollOut(
     onSecond();
   };
   assert.ok(
-    await fleet.runs(
-      600,
-      () => fleet.progress?.rollout === number && fleet.progress.outcome !== null,
-    ),
-    fleet.message,
+    await fake.runs(600, () => fake.progress?.rollout === number && fake.progress.outcome !== null),
+    fake.message,
   );
-  return fleet.progress?.signals?.sources;
+  return fake.progress?.signals?.sources;
 }
 
 test('the signals of all waves outlive the rollout and the leader', async () => {
-  const fleet = await createFleet();
-  await rollOut(fleet, [['AccessLog'], ['LogLines']]);
-  assert.doesNotMatch(fleet.message, BLIND);
-  fleet.takeOver();
-  await fleet.runs(60);
-  assert.deepEqual(fleet.progress?.signals?.sources, ['AccessLog', 'LogLines']);
+  const fake = await createTestApp();
+  await rollOut(fake, [['AccessLog'], ['LogLines']]);
+  assert.doesNotMatch(fake.message, BLIND);
+  fake.takeOver();
+  await fake.runs(60);
+  assert.deepEqual(fake.progress?.signals?.sources, ['AccessLog', 'LogLines']);
 });
 
 test('a signal that the app has lost is forgotten, and the message says so', async () => {
-  const fleet = await createFleet();
-  await rollOut(fleet, [['AccessLog']]);
-  assert.deepEqual(await rollOut(fleet, [['LogLines']]), ['LogLines']);
-  assert.match(fleet.message, BLIND);
+  const fake = await createTestApp();
+  await rollOut(fake, [['AccessLog']]);
+  assert.deepEqual(await rollOut(fake, [['LogLines']]), ['LogLines']);
+  assert.match(fake.message, BLIND);
 });
 
 test('only a whole bake shows that there is nothing to read', async () => {
-  const fleet = await createFleet();
-  setBakes(fleet, 5_000);
-  assert.equal(await rollOut(fleet, [], 'not judged'), undefined);
-  setBakes(fleet, 30_000);
-  assert.deepEqual(await rollOut(fleet, [], 'not judged'), []);
+  const fake = await createTestApp();
+  setBakes(fake, 5_000);
+  assert.equal(await rollOut(fake, [], 'not judged'), undefined);
+  setBakes(fake, 30_000);
+  assert.deepEqual(await rollOut(fake, [], 'not judged'), []);
 });
 
 test('an edit without bakes, or an urgent one, erases nothing', async () => {
-  const fleet = await createFleet();
-  await rollOut(fleet, [['AccessLog']]);
+  const fake = await createTestApp();
+  await rollOut(fake, [['AccessLog']]);
   const markUrgent = () => {
-    if (fleet.progress?.candidate) fleet.progress = { ...fleet.progress, isUrgent: true };
+    if (fake.progress?.candidate) fake.progress = { ...fake.progress, isUrgent: true };
   };
-  assert.deepEqual(await rollOut(fleet, [], 'not judged', markUrgent), ['AccessLog']);
-  assert.match(fleet.message, /urgent/);
-  setBakes(fleet, 0);
-  assert.deepEqual(await rollOut(fleet, [], 'not judged'), ['AccessLog']);
+  assert.deepEqual(await rollOut(fake, [], 'not judged', markUrgent), ['AccessLog']);
+  assert.match(fake.message, /urgent/);
+  setBakes(fake, 0);
+  assert.deepEqual(await rollOut(fake, [], 'not judged'), ['AccessLog']);
 });
 
 test('an edit that is rolled back adds its signals, and erases none', async () => {
-  const fleet = await createFleet();
-  assert.deepEqual(await rollOut(fleet, [['AccessLog']], 'certain'), ['AccessLog']);
-  setBakes(fleet, 120_000);
+  const fake = await createTestApp();
+  assert.deepEqual(await rollOut(fake, [['AccessLog']], 'certain'), ['AccessLog']);
+  setBakes(fake, 120_000);
   const abortLate = () => {
-    if (fleet.now > (fleet.progress?.bakeStartedAt ?? Infinity) + 60_000)
-      fleet.say({ abort: { by: 'alice', reason: null } });
+    if (fake.now > (fake.progress?.bakeStartedAt ?? Infinity) + 60_000)
+      fake.say({ abort: { by: 'alice', reason: null } });
   };
-  assert.deepEqual(await rollOut(fleet, [['LogLines']], 'alike', abortLate), [
+  assert.deepEqual(await rollOut(fake, [['LogLines']], 'alike', abortLate), [
     'AccessLog',
     'LogLines',
   ]);
@@ -141,36 +138,36 @@ for (const [gate, isBlind, why] of [
   [{ ...HTTP, isRejection: true }, true, 'the gate refusal sees no request'],
 ] as const)
   test(why, async () => {
-    const fleet = await createFleet([ERRORS, gate]);
-    await rollOut(fleet, [['LogLines']]);
-    assert.equal(BLIND.test(fleet.message), isBlind, fleet.message);
+    const fake = await createTestApp([ERRORS, gate]);
+    await rollOut(fake, [['LogLines']]);
+    assert.equal(BLIND.test(fake.message), isBlind, fake.message);
   });
 
 test('a rejected reload ends the bake too early to show blindness', async () => {
-  const fleet = await createFleet();
+  const fake = await createTestApp();
   const rejection = { kind: 'compared', state: 'certain', isRejection: true, message: '' } as const;
-  const reject = () => recordMeasurement(fleet, 'errors', { ...rejection, at: fleet.now });
-  assert.equal(await rollOut(fleet, [], 'not judged', reject), undefined);
+  const reject = () => recordMeasurement(fake, 'errors', { ...rejection, at: fake.now });
+  assert.equal(await rollOut(fake, [], 'not judged', reject), undefined);
 });
 
 const UNJUDGED = { kind: 'compared', state: 'not judged', message: 'tolerated' } as const;
 
 test('a finding is stored with its wave, and is named until the next rollout', async () => {
-  const fleet = await createFleet();
-  await rollOut(fleet, [], 'not judged', () => {
-    if (fleet.progress?.wave === 0)
-      recordMeasurement(fleet, 'errors', { ...UNJUDGED, finding: 'MoreErrors', at: fleet.now });
+  const fake = await createTestApp();
+  await rollOut(fake, [], 'not judged', () => {
+    if (fake.progress?.wave === 0)
+      recordMeasurement(fake, 'errors', { ...UNJUDGED, finding: 'MoreErrors', at: fake.now });
   });
-  assert.match(fleet.message, /is stable: .*wave 1 passed with more errors/);
-  assert.doesNotMatch(fleet.message, BLIND);
-  fleet.takeOver();
-  await fleet.runs(60);
+  assert.match(fake.message, /is stable: .*wave 1 passed with more errors/);
+  assert.doesNotMatch(fake.message, BLIND);
+  fake.takeOver();
+  await fake.runs(60);
   assert.deepEqual(
-    fleet.progress?.waves.map(({ finding }) => finding),
+    fake.progress?.waves.map(({ finding }) => finding),
     ['MoreErrors', undefined],
   );
-  await rollOut(fleet, []);
-  assert.doesNotMatch(fleet.message, /passed with/);
+  await rollOut(fake, []);
+  assert.doesNotMatch(fake.message, /passed with/);
 });
 
 for (const [signals, reason] of [
@@ -178,16 +175,16 @@ for (const [signals, reason] of [
   [['LogLines'], 'NothingToJudge'],
 ] as const)
   test(`a bake that has read ${signals.join() || 'nothing'} ends early with ${reason}`, async () => {
-    const fleet = await createFleet();
-    const waves = fleet.policy.waves.map((it) => ({ ...it, bakeMs: 120_000, minBakeMs: 30_000 }));
-    fleet.policy = { ...fleet.policy, waves };
-    await rollOut(fleet, [], 'not judged', () =>
-      recordMeasurement(fleet, 'errors', {
+    const fake = await createTestApp();
+    const waves = fake.policy.waves.map((it) => ({ ...it, bakeMs: 120_000, minBakeMs: 30_000 }));
+    fake.policy = { ...fake.policy, waves };
+    await rollOut(fake, [], 'not judged', () =>
+      recordMeasurement(fake, 'errors', {
         ...UNJUDGED,
         signals,
         hasSeenEnough: true,
-        at: fleet.now,
+        at: fake.now,
       }),
     );
-    assert.equal(fleet.progress?.waves[0]?.shortened?.reason, reason);
+    assert.equal(fake.progress?.waves[0]?.shortened?.reason, reason);
   });

@@ -1,17 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, apply, askedPods, refuse } from '../../../test/node-only/fleet/index.ts';
+import {
+  aCluster,
+  aPolicy,
+  apply,
+  askedPods,
+  refuse,
+} from '../../../test/node-only/fake-cluster/index.ts';
 
 test('a pod that is waiting to retry keeps the assignment that it refused', () => {
-  const fleet = aFleet(3, aPolicy({ retries: 1 }));
-  fleet.reconcile();
-  for (const pod of askedPods(fleet)) apply(fleet, pod);
-  fleet.source = { kind: 'present', revision: 'r2' };
+  const fake = aCluster(3, aPolicy({ retries: 1 }));
+  fake.reconcile();
+  for (const pod of askedPods(fake)) apply(fake, pod);
+  fake.source = { kind: 'present', revision: 'r2' };
   // `news` lists the assignments that this reconcile has sent to sidecars.
-  const [canary] = fleet.reconcile().news;
-  for (const pod of askedPods(fleet)) refuse(fleet, pod, 'the disk is full');
-  fleet.policy = { ...fleet.policy, paused: true };
-  const { news, assignments } = fleet.reconcile();
+  const [canary] = fake.reconcile().news;
+  for (const pod of askedPods(fake)) refuse(fake, pod, 'the disk is full');
+  fake.policy = { ...fake.policy, paused: true };
+  const { news, assignments } = fake.reconcile();
   assert.deepEqual(news, []);
   assert.deepEqual(
     assignments.find(({ uid }) => uid === canary?.uid),
@@ -20,14 +26,14 @@ test('a pod that is waiting to retry keeps the assignment that it refused', () =
 });
 
 test('a canary is told that it is going back, and an edit is no way back', () => {
-  const fleet = aFleet(3, aPolicy());
-  fleet.reconcile();
-  for (const pod of askedPods(fleet)) apply(fleet, pod);
+  const fake = aCluster(3, aPolicy());
+  fake.reconcile();
+  for (const pod of askedPods(fake)) apply(fake, pod);
   const sendNext = (revision: string) => {
-    fleet.source = { kind: 'present', revision };
-    fleet.now += 10_000;
-    const news = [...fleet.reconcile().news, ...fleet.reconcile().news];
-    for (const pod of askedPods(fleet)) apply(fleet, pod);
+    fake.source = { kind: 'present', revision };
+    fake.now += 10_000;
+    const news = [...fake.reconcile().news, ...fake.reconcile().news];
+    for (const pod of askedPods(fake)) apply(fake, pod);
     return news.map((it) => [it.revision, it.isGoingBack]);
   };
   assert.deepEqual(sendNext('r2'), [['r2', undefined]]);

@@ -1,7 +1,7 @@
 /**
  * With `mode: Leave`, a policy replaces its pinned pods with pods that read the live sources.
  *
- * The fleet is a simulated workload (test/node-only/fleet). Setting `fleet.text` edits its
+ * The fleet is a simulated workload (test/node-only/fake-cluster). Setting `fleet.text` edits its
  * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
  * simulates up to n seconds, and returns whether `isDone` became true. `fleet.with('live')` counts
  * the pods without a pin.
@@ -9,7 +9,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
+import {
+  aRestartingCluster,
+  type FakeCluster,
+} from '../../../test/node-only/fake-cluster/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 10_000, approval: false, spread: null },
@@ -18,83 +21,83 @@ const waves = [
 ] as const;
 
 /** New pods get no pin. */
-function startLeaving(fleet: Fleet): void {
-  fleet.isLeaving = true;
-  fleet.cluster.webhook = 'unreachable';
+function startLeaving(fake: FakeCluster): void {
+  fake.isLeaving = true;
+  fake.cluster.webhook = 'unreachable';
 }
 
 test('a leaving policy replaces its pods in waves without losing capacity', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  startLeaving(fleet);
+  const fake = await aRestartingCluster(4, 'good 1', 'Deployment', { waves });
+  startLeaving(fake);
   const unpinnedPodCounts = new Set<number>();
-  fleet.check = () => {
-    unpinnedPodCounts.add(fleet.with('live'));
-    assert.ok(fleet.serving.length >= 4, 'the desired number of pods is serving');
+  fake.check = () => {
+    unpinnedPodCounts.add(fake.with('live'));
+    assert.ok(fake.serving.length >= 4, 'the desired number of pods is serving');
   };
-  const began = fleet.now;
+  const began = fake.now;
   assert.ok(
-    await fleet.runs(100, () => fleet.message.startsWith('the policy has left')),
-    JSON.stringify(fleet.logEntries.slice(-20)),
+    await fake.runs(100, () => fake.message.startsWith('the policy has left')),
+    JSON.stringify(fake.logEntries.slice(-20)),
   );
-  assert.deepEqual([fleet.with('live'), fleet.pods.length], [4, 4]);
+  assert.deepEqual([fake.with('live'), fake.pods.length], [4, 4]);
   assert.ok(unpinnedPodCounts.has(1) && unpinnedPodCounts.has(2), [...unpinnedPodCounts].join());
-  assert.ok(fleet.now - began >= 20_000, 'two waves baked');
+  assert.ok(fake.now - began >= 20_000, 'two waves baked');
 });
 
 test('if a pod fails on the live objects, leaving stops at that pod and reports it', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  startLeaving(fleet);
+  const fake = await aRestartingCluster(4, 'good 1', 'Deployment', { waves });
+  startLeaving(fake);
   // Pods without a pin never become Ready.
-  fleet.app.poison = 'live';
-  await fleet.runs(200);
-  assert.deepEqual([fleet.with('live'), fleet.with('good 1')], [1, 4]);
-  assert.match(fleet.message, /^web-\d+ runs \w+, and is not Ready/);
-  assert.equal(fleet.progress?.phase, 'Degraded');
+  fake.app.poison = 'live';
+  await fake.runs(200);
+  assert.deepEqual([fake.with('live'), fake.with('good 1')], [1, 4]);
+  assert.match(fake.message, /^web-\d+ runs \w+, and is not Ready/);
+  assert.equal(fake.progress?.phase, 'Degraded');
 });
 
 test('a leaving policy replaces no pod during a freeze', async () => {
-  const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
-  startLeaving(fleet);
-  fleet.freeze = 'the audit is on';
-  await fleet.runs(100);
-  assert.deepEqual([fleet.with('live'), fleet.message.split(';')[0]], [0, 'the audit is on']);
-  fleet.freeze = null;
-  assert.ok(await fleet.runs(100, () => fleet.with('live') === 2 && fleet.pods.length === 2));
+  const fake = await aRestartingCluster(2, 'good 1', 'Deployment', { waves });
+  startLeaving(fake);
+  fake.freeze = 'the audit is on';
+  await fake.runs(100);
+  assert.deepEqual([fake.with('live'), fake.message.split(';')[0]], [0, 'the audit is on']);
+  fake.freeze = null;
+  assert.ok(await fake.runs(100, () => fake.with('live') === 2 && fake.pods.length === 2));
 });
 
 test('a workload with the sidecar in its own template is reported, and its pods are not replaced', async () => {
-  const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
-  startLeaving(fleet);
-  fleet.workload = { ...fleet.workload, hasSidecar: true };
-  await fleet.runs(100);
-  assert.equal(fleet.with('good 1'), 2);
+  const fake = await aRestartingCluster(2, 'good 1', 'Deployment', { waves });
+  startLeaving(fake);
+  fake.workload = { ...fake.workload, hasSidecar: true };
+  await fake.runs(100);
+  assert.equal(fake.with('good 1'), 2);
   assert.match(
-    fleet.message,
+    fake.message,
     /^web-1 is not replaced, since Deployment web has the sidecar in its own template: remove it there/,
   );
 });
 
 test('a leaving policy gives the webhooks 2 s to notice before it detaches a pod', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  startLeaving(fleet);
-  const detached = () => fleet.pods.filter(({ isDetached }) => isDetached).length;
+  const fake = await aRestartingCluster(4, 'good 1', 'Deployment', { waves });
+  startLeaving(fake);
+  const detached = () => fake.pods.filter(({ isDetached }) => isDetached).length;
   for (const afterMs of [0, 500, 1_400]) {
-    fleet.now += afterMs;
-    fleet.reconcile();
+    fake.now += afterMs;
+    fake.reconcile();
     assert.equal(detached(), 0);
   }
-  fleet.now += 100;
-  fleet.reconcile();
+  fake.now += 100;
+  fake.reconcile();
   assert.equal(detached(), 1);
 });
 
 test('no second pod is detached before the successor of the first appears', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  startLeaving(fleet);
-  fleet.reconcile();
-  fleet.now += 2_000;
-  for (let i = 0; i < 4; i++) fleet.reconcile();
-  assert.equal(fleet.pods.filter(({ isDetached }) => isDetached).length, 1);
+  const fake = await aRestartingCluster(4, 'good 1', 'Deployment', { waves });
+  startLeaving(fake);
+  fake.reconcile();
+  fake.now += 2_000;
+  for (let i = 0; i < 4; i++) fake.reconcile();
+  assert.equal(fake.pods.filter(({ isDetached }) => isDetached).length, 1);
 });
 
 // A generated policy leaves like this when its namespace loses the label.
@@ -103,35 +106,35 @@ for (const [when, seconds] of [
   ['is on its first pod', 8],
 ] as const)
   test(`without the webhook, leaving also delivers an edit that ${when}`, async () => {
-    const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-    fleet.text = 'good 2';
-    await fleet.runs(seconds);
-    startLeaving(fleet);
-    assert.ok(await fleet.runs(100, () => fleet.with('live') === 1));
-    await fleet.runs(8);
-    assert.equal(fleet.with('live'), 1, 'the first wave bakes');
+    const fake = await aRestartingCluster(4, 'good 1', 'Deployment', { waves });
+    fake.text = 'good 2';
+    await fake.runs(seconds);
+    startLeaving(fake);
+    assert.ok(await fake.runs(100, () => fake.with('live') === 1));
+    await fake.runs(8);
+    assert.equal(fake.with('live'), 1, 'the first wave bakes');
     assert.ok(
-      await fleet.runs(100, () => fleet.message.startsWith('the policy has left')),
-      fleet.message,
+      await fake.runs(100, () => fake.message.startsWith('the policy has left')),
+      fake.message,
     );
-    assert.deepEqual([fleet.with('live'), fleet.pods.length], [4, 4]);
+    assert.deepEqual([fake.with('live'), fake.pods.length], [4, 4]);
   });
 
 test('an edit has not succeeded if its policy leaves and its pods go at once', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  fleet.text = 'good 2';
-  assert.ok(await fleet.runs(100, () => fleet.with('good 2') === 1));
-  startLeaving(fleet);
-  fleet.pods = [];
-  fleet.reconcile();
-  assert.match(fleet.message, /^the policy has left/);
-  assert.equal(fleet.progress?.outcome, 'Aborted');
+  const fake = await aRestartingCluster(4, 'good 1', 'Deployment', { waves });
+  fake.text = 'good 2';
+  assert.ok(await fake.runs(100, () => fake.with('good 2') === 1));
+  startLeaving(fake);
+  fake.pods = [];
+  fake.reconcile();
+  assert.match(fake.message, /^the policy has left/);
+  assert.equal(fake.progress?.outcome, 'Aborted');
 });
 
 test('a policy can leave while the webhook is blocked', async () => {
-  const fleet = await aRestartingFleet(2, 'good 1', 'Deployment', { waves });
-  startLeaving(fleet);
-  fleet.isWebhookAway = true;
-  fleet.blockedWebhookPort = 9443;
-  assert.ok(await fleet.runs(100, () => fleet.with('live') === 2 && fleet.pods.length === 2));
+  const fake = await aRestartingCluster(2, 'good 1', 'Deployment', { waves });
+  startLeaving(fake);
+  fake.isWebhookAway = true;
+  fake.blockedWebhookPort = 9443;
+  assert.ok(await fake.runs(100, () => fake.with('live') === 2 && fake.pods.length === 2));
 });

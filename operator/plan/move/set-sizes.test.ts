@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
+import { aRestartingCluster } from '../../../test/node-only/fake-cluster/index.ts';
 
 for (const [state, serving, seconds] of [
   ['Ready', 2, 0],
@@ -13,22 +13,22 @@ for (const [state, serving, seconds] of [
       { upTo: 1, bakeMs: 60_000, approval: false, spread: null },
       { upTo: '100%', bakeMs: 60_000, approval: false, spread: null },
     ] as const;
-    const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-    fleet.workload = { ...fleet.workload, surge: 0, unavailable: 1 };
-    fleet.app.startsInMs = 30_000;
-    fleet.cluster.webhook = 'unreachable';
-    fleet.isWebhookAway = true;
-    fleet.text = 'good 2';
-    fleet.release('v2');
-    const countNewPods = () => fleet.serving.filter((pod) => pod.templateHash === 'v2').length;
-    assert.ok(await fleet.runs(120, () => countNewPods() === serving));
-    await fleet.runs(seconds);
+    const fake = await aRestartingCluster(4, 'good 1', 'Deployment', { waves });
+    fake.workload = { ...fake.workload, surge: 0, unavailable: 1 };
+    fake.app.startsInMs = 30_000;
+    fake.cluster.webhook = 'unreachable';
+    fake.isWebhookAway = true;
+    fake.text = 'good 2';
+    fake.release('v2');
+    const countNewPods = () => fake.serving.filter((pod) => pod.templateHash === 'v2').length;
+    assert.ok(await fake.runs(120, () => countNewPods() === serving));
+    await fake.runs(seconds);
 
-    fleet.cluster.webhook = 'answers';
-    fleet.isWebhookAway = false;
+    fake.cluster.webhook = 'answers';
+    fake.isWebhookAway = false;
     const nextWrites = () => {
-      fleet.reconcile();
-      return fleet.last?.sets.map(({ template, size, bound }) => [template, size, bound]);
+      fake.reconcile();
+      return fake.last?.sets.map(({ template, size, bound }) => [template, size, bound]);
     };
     assert.deepEqual(nextWrites(), [
       ['web-v1', 2, { role: 'stable', pods: 2 }],

@@ -6,10 +6,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { aFleet } from '../../../test/node-only/fleet/index.ts';
+import { aCluster } from '../../../test/node-only/fake-cluster/index.ts';
 import { needsSending } from './attempts.ts';
 
-const [pod] = [...aFleet(1).scriptedPods.values()];
+const [pod] = [...aCluster(1).scriptedPods.values()];
 const running = (revision: string) => ({ revision, at: 0, proof: 'Confirmed' }) as const;
 const asked = { revision: 'r2', attempt: '2.1', at: 0 };
 const refused = { ...asked, message: 'unknown key' };

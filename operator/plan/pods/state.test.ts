@@ -5,15 +5,15 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, change } from '../../../test/node-only/fleet/index.ts';
+import { aCluster, aPolicy, change } from '../../../test/node-only/fake-cluster/index.ts';
 import { areAllPodsDown, startDeadlines } from './state.ts';
 
 const T = 1_000_000;
 // An app has 25 s to start: a timeout of 20 s, plus 5 s for its answer to arrive.
 const situationWithUnreadyPod = (bornAt: number, startedAt: readonly number[]) => {
-  const fleet = aFleet(1, aPolicy({ timeoutMs: 20_000 }));
-  change(fleet, 'pod-1', { ready: false, bornAt, startedAt });
-  return { ...fleet.situation(), now: T };
+  const fake = aCluster(1, aPolicy({ timeoutMs: 20_000 }));
+  change(fake, 'pod-1', { ready: false, bornAt, startedAt });
+  return { ...fake.situation(), now: T };
 };
 
 for (const [why, bornAt, startedAt, until] of [

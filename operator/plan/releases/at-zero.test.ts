@@ -3,24 +3,24 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
-import { aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
+import { aRestartingCluster } from '../../../test/node-only/fake-cluster/index.ts';
 import { startWithoutLeader } from './without-leader.ts';
 
 async function editAtZero() {
-  const fleet = await aRestartingFleet(2);
+  const fake = await aRestartingCluster(2);
   const scale = (wanted: number) => {
-    fleet.workload = { ...fleet.workload, wanted };
-    return fleet.runs(5);
+    fake.workload = { ...fake.workload, wanted };
+    return fake.runs(5);
   };
   await scale(0);
-  fleet.text = 'good 2';
-  await fleet.runs(10);
+  fake.text = 'good 2';
+  await fake.runs(10);
   const leaderlessStart = () =>
     startWithoutLeader(
-      { progress: fleet.progress ?? INITIAL_PROGRESS, isLiveKeptOut: false, templates: ['a'] },
+      { progress: fake.progress ?? INITIAL_PROGRESS, isLiveKeptOut: false, templates: ['a'] },
       'a',
     );
-  return { fleet, scale, leaderlessStart };
+  return { fake, scale, leaderlessStart };
 }
 
 test('without a leader, pods start on an edit that came at zero replicas', async () => {
@@ -31,16 +31,16 @@ test('without a leader, pods start on an edit that came at zero replicas', async
 });
 
 test('without a leader, pods start on such an edit in a later freeze, too', async () => {
-  const { fleet, leaderlessStart } = await editAtZero();
-  fleet.freeze = 'the namespace is frozen';
-  await fleet.runs(2);
+  const { fake, leaderlessStart } = await editAtZero();
+  fake.freeze = 'the namespace is frozen';
+  await fake.runs(2);
   assert.equal(leaderlessStart(), 'candidate');
 });
 
 test('an edit at zero replicas reaches pods that start after its window has closed', async () => {
-  const { fleet, scale } = await editAtZero();
-  fleet.window = { open: false, changesAt: fleet.now + 86_400_000 };
-  await fleet.runs(2);
+  const { fake, scale } = await editAtZero();
+  fake.window = { open: false, changesAt: fake.now + 86_400_000 };
+  await fake.runs(2);
   await scale(3);
-  assert.ok(await fleet.runs(300, () => fleet.progress?.outcome === 'Succeeded'));
+  assert.ok(await fake.runs(300, () => fake.progress?.outcome === 'Succeeded'));
 });

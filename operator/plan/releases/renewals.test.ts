@@ -1,7 +1,7 @@
 /**
  * Tests the rollout of renewals: changes that a machine writes, such as a new password.
  *
- * The fleet is a simulated workload (test/node-only/fleet). Setting `fleet.text` edits its
+ * The fleet is a simulated workload (test/node-only/fake-cluster). Setting `fleet.text` edits its
  * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
  * simulates up to n seconds, and returns whether `isDone` became true. Setting `fleet.secret`
  * renews the Secret, and `app.fits` says with which config and Secret the app can run.
@@ -9,7 +9,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createRestartingFleet, type Fleet } from '../../../test/node-only/fleet/index.ts';
+import {
+  createRestartingCluster,
+  type FakeCluster,
+} from '../../../test/node-only/fake-cluster/index.ts';
 import { testRenewals } from '../../../test/support/renewal-stories.ts';
 
 const waves = [
@@ -20,305 +23,302 @@ const waves = [
 // Runs the scripts in test/node-only/scenarios/renewals. In them, people edit the sources A and B,
 // and a machine renews the Secret P. `A0` is version 0 of A.
 testRenewals('what pods get next', async (fits) => {
-  const fleet = createRestartingFleet(4, 'A0 B0', 'Deployment', { waves });
-  fleet.secret = 'P0';
-  fleet.app.fits = (text, secret) => fits(text, secret ?? '');
-  await fleet.runs(10);
+  const fake = createRestartingCluster(4, 'A0 B0', 'Deployment', { waves });
+  fake.secret = 'P0';
+  fake.app.fits = (text, secret) => fits(text, secret ?? '');
+  await fake.runs(10);
   const seen = new Set(['A0 B0 P0']);
   return async (written, renewed) => {
     const got: string[] = [];
-    fleet.check = () => {
-      for (const pod of fleet.pods) {
-        const content = `${fleet.textOf(pod)} ${fleet.startedWith.get(pod.uid)}`;
+    fake.check = () => {
+      for (const pod of fake.pods) {
+        const content = `${fake.textOf(pod)} ${fake.startedWith.get(pod.uid)}`;
         if (pod.begunAt === undefined || seen.has(content)) continue;
         seen.add(content);
         got.push(`${content} ${pod.readySince === undefined ? 'fails' : 'runs'}`);
       }
-      assert.ok(fleet.serving.length >= 4, 'the desired number of pods is serving');
+      assert.ok(fake.serving.length >= 4, 'the desired number of pods is serving');
     };
-    fleet.text = written;
-    fleet.secret = renewed;
-    await fleet.runs(700);
+    fake.text = written;
+    fake.secret = renewed;
+    await fake.runs(700);
     return got;
   };
 });
 
-async function aRenewedFleet(
+async function aRenewedCluster(
   replicas = 6,
   kind: 'Deployment' | 'StatefulSet' = 'Deployment',
-): Promise<Fleet> {
-  const fleet = createRestartingFleet(replicas, 'good 1', kind, { waves });
-  fleet.secret = 'p1';
-  await fleet.runs(15 + replicas);
-  assert.equal(fleet.serving.length, replicas);
-  fleet.logEntries.length = 0;
-  return fleet;
+): Promise<FakeCluster> {
+  const fake = createRestartingCluster(replicas, 'good 1', kind, { waves });
+  fake.secret = 'p1';
+  await fake.runs(15 + replicas);
+  assert.equal(fake.serving.length, replicas);
+  fake.logEntries.length = 0;
+  return fake;
 }
 
-const countPodsWithSecret = (fleet: Fleet, secret: string) =>
-  fleet.pods.filter(({ uid, terminating }) => !terminating && fleet.startedWith.get(uid) === secret)
+const countPodsWithSecret = (fake: FakeCluster, secret: string) =>
+  fake.pods.filter(({ uid, terminating }) => !terminating && fake.startedWith.get(uid) === secret)
     .length;
-const allPodsRenewed = (fleet: Fleet) => () =>
-  countPodsWithSecret(fleet, fleet.secret ?? '') === fleet.workload.wanted &&
-  fleet.pods.length === fleet.workload.wanted;
+const allPodsRenewed = (fake: FakeCluster) => () =>
+  countPodsWithSecret(fake, fake.secret ?? '') === fake.workload.wanted &&
+  fake.pods.length === fake.workload.wanted;
 
 test('the renewal after a failed one rolls out immediately', async () => {
-  const fleet = await aRenewedFleet(3);
-  fleet.app.fits = (_, secret) => secret !== 'rubbish';
-  fleet.secret = 'rubbish';
-  await fleet.runs(100);
-  assert.equal(fleet.progress?.outcome, 'RolledBack');
-  fleet.secret = 'p2';
-  assert.ok(await fleet.runs(60, allPodsRenewed(fleet)), fleet.message);
+  const fake = await aRenewedCluster(3);
+  fake.app.fits = (_, secret) => secret !== 'rubbish';
+  fake.secret = 'rubbish';
+  await fake.runs(100);
+  assert.equal(fake.progress?.outcome, 'RolledBack');
+  fake.secret = 'p2';
+  assert.ok(await fake.runs(60, allPodsRenewed(fake)), fake.message);
 });
 
 for (const kind of ['Deployment', 'StatefulSet'] as const)
   test(`a renewal replaces one pod of a ${kind}, then all`, async () => {
-    const fleet = await aRenewedFleet(6, kind);
+    const fake = await aRenewedCluster(6, kind);
     const renewedPodCounts = new Set<number>();
-    fleet.check = () => {
-      renewedPodCounts.add(countPodsWithSecret(fleet, 'p2'));
+    fake.check = () => {
+      renewedPodCounts.add(countPodsWithSecret(fake, 'p2'));
       assert.ok(
-        fleet.serving.length >= (kind === 'Deployment' ? 6 : 5),
+        fake.serving.length >= (kind === 'Deployment' ? 6 : 5),
         'a Deployment keeps all pods serving, and a StatefulSet all but one',
       );
     };
-    fleet.secret = 'p2';
-    fleet.reconcile();
+    fake.secret = 'p2';
+    fake.reconcile();
 
-    assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.logEntries));
+    assert.ok(await fake.runs(100, allPodsRenewed(fake)), JSON.stringify(fake.logEntries));
     assert.deepEqual([...renewedPodCounts].slice(0, 2), [0, 1]);
-    await fleet.runs(10);
+    await fake.runs(10);
     assert.deepEqual(
-      [fleet.progress?.phase, fleet.progress?.rollout, fleet.progress?.startedBy],
+      [fake.progress?.phase, fake.progress?.rollout, fake.progress?.startedBy],
       ['Healthy', 1, { kind: 'Renewal' }],
     );
   });
 
 test('renewals replace pods at most once in ten minutes', async () => {
-  const fleet = await aRenewedFleet(2);
-  fleet.secret = 'p2';
-  assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'Succeeded'));
-  const at = fleet.progress?.renewedAt ?? 0;
-  fleet.secret = 'p3';
-  await fleet.runs(500);
-  assert.equal(countPodsWithSecret(fleet, 'p3'), 0);
-  assert.match(fleet.message, /is waiting: the next renewal may begin at /);
-  assert.notEqual(fleet.progress?.phase, 'Healthy');
-  assert.ok(await fleet.runs(200, allPodsRenewed(fleet)));
-  assert.ok((fleet.progress?.renewedAt ?? 0) >= at + 600_000);
+  const fake = await aRenewedCluster(2);
+  fake.secret = 'p2';
+  assert.ok(await fake.runs(60, () => fake.progress?.outcome === 'Succeeded'));
+  const at = fake.progress?.renewedAt ?? 0;
+  fake.secret = 'p3';
+  await fake.runs(500);
+  assert.equal(countPodsWithSecret(fake, 'p3'), 0);
+  assert.match(fake.message, /is waiting: the next renewal may begin at /);
+  assert.notEqual(fake.progress?.phase, 'Healthy');
+  assert.ok(await fake.runs(200, allPodsRenewed(fake)));
+  assert.ok((fake.progress?.renewedAt ?? 0) >= at + 600_000);
 });
 
 test('a change just after a renewal has begun joins it', async () => {
-  const fleet = await aRenewedFleet(6);
-  fleet.secret = 'p2';
-  await fleet.runs(4);
-  fleet.secret = 'p3';
-  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), fleet.message);
+  const fake = await aRenewedCluster(6);
+  fake.secret = 'p2';
+  await fake.runs(4);
+  fake.secret = 'p3';
+  assert.ok(await fake.runs(100, allPodsRenewed(fake)), fake.message);
 });
 
 test('a renewal waits for a progressing rollout to finish', async () => {
-  const fleet = await aRenewedFleet(4);
-  fleet.text = 'good 2';
-  await fleet.runs(4);
-  fleet.secret = 'p2';
-  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), fleet.message);
+  const fake = await aRenewedCluster(4);
+  fake.text = 'good 2';
+  await fake.runs(4);
+  fake.secret = 'p2';
+  assert.ok(await fake.runs(100, allPodsRenewed(fake)), fake.message);
   // 12 pods were created: 4 at the start, 4 for the edit and 4 for the renewal.
-  assert.deepEqual([fleet.with('good 2'), fleet.controller.made], [4, 12]);
+  assert.deepEqual([fake.with('good 2'), fake.controller.made], [4, 12]);
 });
 
 test('a release gets its edit and its new Secret at once', async () => {
-  const fleet = await aRenewedFleet(4);
-  fleet.text = 'good 2';
-  fleet.secret = 'p2';
-  fleet.release('v2');
-  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), fleet.message);
-  assert.deepEqual([fleet.with('good 2'), fleet.controller.made], [4, 8]);
+  const fake = await aRenewedCluster(4);
+  fake.text = 'good 2';
+  fake.secret = 'p2';
+  fake.release('v2');
+  assert.ok(await fake.runs(100, allPodsRenewed(fake)), fake.message);
+  assert.deepEqual([fake.with('good 2'), fake.controller.made], [4, 8]);
 });
 
 test('a workload restart retries a refused password, which may have become valid', async () => {
-  const fleet = await aRenewedFleet(3);
-  fleet.app.fits = (_, secret) => secret === 'p1';
-  fleet.secret = 'p2';
-  await fleet.runs(100);
-  fleet.app.fits = () => true;
-  fleet.release('v1#restarted');
-  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), fleet.message);
+  const fake = await aRenewedCluster(3);
+  fake.app.fits = (_, secret) => secret === 'p1';
+  fake.secret = 'p2';
+  await fake.runs(100);
+  fake.app.fits = () => true;
+  fake.release('v1#restarted');
+  assert.ok(await fake.runs(100, allPodsRenewed(fake)), fake.message);
 });
 
 test('a renewal ignores windows, and approvals if the policy says so, but waits during a freeze', async () => {
-  const fleet = await aRenewedFleet(3);
-  fleet.policy = {
-    ...fleet.policy,
+  const fake = await aRenewedCluster(3);
+  fake.policy = {
+    ...fake.policy,
     renewalsSkipApproval: true,
     waves: waves.map((wave) => ({ ...wave, approval: true })),
   };
-  fleet.window = { open: false, changesAt: fleet.now + 86_400_000 };
-  fleet.freeze = 'the namespace shop is frozen: sale';
-  fleet.secret = 'p2';
-  await fleet.runs(60);
-  assert.equal(countPodsWithSecret(fleet, 'p2'), 0);
-  assert.match(fleet.message, /is waiting: the namespace shop is frozen: sale$/);
-  assert.equal(fleet.last?.isRenewalStopped, true);
-  fleet.freeze = null;
-  assert.ok(await fleet.runs(60, allPodsRenewed(fleet)), fleet.message);
+  fake.window = { open: false, changesAt: fake.now + 86_400_000 };
+  fake.freeze = 'the namespace shop is frozen: sale';
+  fake.secret = 'p2';
+  await fake.runs(60);
+  assert.equal(countPodsWithSecret(fake, 'p2'), 0);
+  assert.match(fake.message, /is waiting: the namespace shop is frozen: sale$/);
+  assert.equal(fake.last?.isRenewalStopped, true);
+  fake.freeze = null;
+  assert.ok(await fake.runs(60, allPodsRenewed(fake)), fake.message);
 });
 
 test('an edit does not hide a renewal that is waiting for approval', async () => {
-  const fleet = await aRenewedFleet(3);
-  fleet.policy = { ...fleet.policy, waves: waves.map((wave) => ({ ...wave, approval: true })) };
-  fleet.secret = 'p2';
-  await fleet.runs(60);
-  fleet.text = 'good 2';
-  await fleet.runs(60);
-  const rollout = fleet.last?.progress.rollout;
-  assert.match(fleet.message, /^a Secret was renewed.* is waiting for approval/);
-  await fleet.runs(300);
-  assert.equal(fleet.last?.progress.rollout, rollout);
-  assert.deepEqual([countPodsWithSecret(fleet, 'p2'), fleet.with('good 2')], [0, 0]);
+  const fake = await aRenewedCluster(3);
+  fake.policy = { ...fake.policy, waves: waves.map((wave) => ({ ...wave, approval: true })) };
+  fake.secret = 'p2';
+  await fake.runs(60);
+  fake.text = 'good 2';
+  await fake.runs(60);
+  const rollout = fake.last?.progress.rollout;
+  assert.match(fake.message, /^a Secret was renewed.* is waiting for approval/);
+  await fake.runs(300);
+  assert.equal(fake.last?.progress.rollout, rollout);
+  assert.deepEqual([countPodsWithSecret(fake, 'p2'), fake.with('good 2')], [0, 0]);
 });
 
 test('a renewal must pass the same gates as an edit', async () => {
-  const fleet = await aRenewedFleet(4);
-  fleet.policy = { ...fleet.policy, gates: [{ kind: 'answers', name: 'health', failures: 1 }] };
-  fleet.secret = 'p2';
-  await fleet.runs(600);
-  assert.equal(countPodsWithSecret(fleet, 'p2'), 1);
-  assert.match(fleet.message, /these gates must pass: health/);
+  const fake = await aRenewedCluster(4);
+  fake.policy = { ...fake.policy, gates: [{ kind: 'answers', name: 'health', failures: 1 }] };
+  fake.secret = 'p2';
+  await fake.runs(600);
+  assert.equal(countPodsWithSecret(fake, 'p2'), 1);
+  assert.match(fake.message, /these gates must pass: health/);
 });
 
 test('a rollout that waits for approval does not hold a renewal', async () => {
-  const fleet = await aRenewedFleet(4);
-  fleet.policy = {
-    ...fleet.policy,
+  const fake = await aRenewedCluster(4);
+  fake.policy = {
+    ...fake.policy,
     renewalsSkipApproval: true,
     waves: waves.map((wave, i) => ({ ...wave, approval: i > 0 })),
   };
-  fleet.text = 'good 2';
-  await fleet.runs(60);
-  assert.match(fleet.message, /is waiting for approval/);
-  fleet.secret = 'p2';
-  assert.ok(
-    await fleet.runs(100, allPodsRenewed(fleet)),
-    JSON.stringify(fleet.logEntries.slice(-9)),
-  );
-  await fleet.runs(40);
-  assert.deepEqual([fleet.with('good 1'), fleet.with('good 2')], [3, 1]);
-  assert.match(fleet.message, /is waiting for approval$/);
+  fake.text = 'good 2';
+  await fake.runs(60);
+  assert.match(fake.message, /is waiting for approval/);
+  fake.secret = 'p2';
+  assert.ok(await fake.runs(100, allPodsRenewed(fake)), JSON.stringify(fake.logEntries.slice(-9)));
+  await fake.runs(40);
+  assert.deepEqual([fake.with('good 1'), fake.with('good 2')], [3, 1]);
+  assert.match(fake.message, /is waiting for approval$/);
 });
 
 for (const replicas of [1, 4])
   test(`a broken renewal reaches one pod of ${replicas} and is rolled back`, async () => {
-    const fleet = await aRenewedFleet(replicas);
-    fleet.app.fits = (_, secret) => secret !== 'p2';
-    fleet.check = () =>
-      assert.ok(countPodsWithSecret(fleet, 'p2') <= 1 && fleet.serving.length >= replicas);
-    fleet.secret = 'p2';
-    await fleet.runs(1000);
+    const fake = await aRenewedCluster(replicas);
+    fake.app.fits = (_, secret) => secret !== 'p2';
+    fake.check = () =>
+      assert.ok(countPodsWithSecret(fake, 'p2') <= 1 && fake.serving.length >= replicas);
+    fake.secret = 'p2';
+    await fake.runs(1000);
     assert.deepEqual(
-      [fleet.progress?.outcome, countPodsWithSecret(fleet, 'p1')],
+      [fake.progress?.outcome, countPodsWithSecret(fake, 'p1')],
       ['RolledBack', replicas],
     );
-    assert.equal(fleet.progress?.phase, 'Degraded');
+    assert.equal(fake.progress?.phase, 'Degraded');
   });
 
 test('a new policy replaces no existing pod until the next renewal', async () => {
-  const fleet = await aRenewedFleet(3);
-  fleet.pods = fleet.pods.map((pod) => {
+  const fake = await aRenewedCluster(3);
+  fake.pods = fake.pods.map((pod) => {
     const { slot, ...older } = pod;
     assert.ok(slot);
     return { ...older, refersTo: ['ConfigMap/web', 'Secret/db'] };
   });
-  fleet.progress = null;
-  await fleet.runs(60);
+  fake.progress = null;
+  await fake.runs(60);
   assert.deepEqual(
-    fleet.logEntries.filter(({ what }) => what.startsWith('detach')),
+    fake.logEntries.filter(({ what }) => what.startsWith('detach')),
     [],
   );
-  assert.match(fleet.message, /no pod is known to run anything else$/);
-  fleet.secret = 'p2';
-  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.logEntries));
+  assert.match(fake.message, /no pod is known to run anything else$/);
+  fake.secret = 'p2';
+  assert.ok(await fake.runs(100, allPodsRenewed(fake)), JSON.stringify(fake.logEntries));
 });
 
 test('a renewal that is stuck on an unschedulable pod does not block an edit', async () => {
-  const fleet = createRestartingFleet(6, 'good 1', 'StatefulSet', { waves });
-  fleet.cluster.unschedulable.add('web-5');
-  fleet.secret = 'p1';
-  await fleet.runs(60);
-  fleet.secret = 'p2';
-  await fleet.runs(60);
-  assert.match(fleet.message, /until web-5 is Ready: it cannot be scheduled /);
-  fleet.text = 'good 2';
-  assert.ok(await fleet.runs(30, () => fleet.progress?.startedBy?.kind === 'Edit'), fleet.message);
+  const fake = createRestartingCluster(6, 'good 1', 'StatefulSet', { waves });
+  fake.cluster.unschedulable.add('web-5');
+  fake.secret = 'p1';
+  await fake.runs(60);
+  fake.secret = 'p2';
+  await fake.runs(60);
+  assert.match(fake.message, /until web-5 is Ready: it cannot be scheduled /);
+  fake.text = 'good 2';
+  assert.ok(await fake.runs(30, () => fake.progress?.startedBy?.kind === 'Edit'), fake.message);
 });
 
 test('a pod of a Deployment that was unhealthy before a renewal is replaced first', async () => {
-  const fleet = await aRenewedFleet();
-  fleet.app.stuck.add('web-3');
-  await fleet.runs(90);
-  fleet.secret = 'p2';
-  assert.ok(await fleet.runs(100, allPodsRenewed(fleet)), JSON.stringify(fleet.logEntries));
-  const replaced = fleet.logEntries
+  const fake = await aRenewedCluster();
+  fake.app.stuck.add('web-3');
+  await fake.runs(90);
+  fake.secret = 'p2';
+  assert.ok(await fake.runs(100, allPodsRenewed(fake)), JSON.stringify(fake.logEntries));
+  const replaced = fake.logEntries
     .map(({ what }) => what)
     .filter((what) => /^(detach|delete)/.test(what));
   assert.equal(replaced[0], 'delete web-3');
 });
 
 test('a pod created between two renewals starts on the last Secret that passed', async () => {
-  const fleet = await aRenewedFleet(3);
-  fleet.secret = 'p2';
-  await fleet.runs(100);
-  fleet.secret = 'p3';
-  fleet.workload = { ...fleet.workload, wanted: 4 };
-  await fleet.runs(20);
-  assert.equal(countPodsWithSecret(fleet, 'p2'), 4);
-  assert.ok(await fleet.runs(600, allPodsRenewed(fleet)));
+  const fake = await aRenewedCluster(3);
+  fake.secret = 'p2';
+  await fake.runs(100);
+  fake.secret = 'p3';
+  fake.workload = { ...fake.workload, wanted: 4 };
+  await fake.runs(20);
+  assert.equal(countPodsWithSecret(fake, 'p2'), 4);
+  assert.ok(await fake.runs(600, allPodsRenewed(fake)));
 });
 
 test('when the stable certificate expires, the refused one is retried without automatic rollback', async () => {
-  const fleet = await aRenewedFleet(3);
-  fleet.app.fits = (_, secret) => secret === 'p1';
-  fleet.secret = 'p2';
-  fleet.expiries.set(fleet.progress?.stable ?? '', fleet.now + 200_000);
-  await fleet.runs(190);
-  assert.equal(fleet.progress?.outcome, 'RolledBack');
-  await fleet.runs(100);
-  assert.equal(countPodsWithSecret(fleet, 'p2'), 1);
-  assert.match(fleet.message, /is not rolled back automatically/);
+  const fake = await aRenewedCluster(3);
+  fake.app.fits = (_, secret) => secret === 'p1';
+  fake.secret = 'p2';
+  fake.expiries.set(fake.progress?.stable ?? '', fake.now + 200_000);
+  await fake.runs(190);
+  assert.equal(fake.progress?.outcome, 'RolledBack');
+  await fake.runs(100);
+  assert.equal(countPodsWithSecret(fake, 'p2'), 1);
+  assert.match(fake.message, /is not rolled back automatically/);
 });
 
 for (const edit of ['good 1', 'bad 2'])
   test(`a refused password is tried until the database accepts it, with the config ${edit} in the sources`, async () => {
-    const fleet = await aRenewedFleet(3);
-    fleet.app.fits = (_, secret) => secret === 'p1';
-    fleet.text = edit;
-    fleet.secret = 'p2';
-    await fleet.runs(150);
-    fleet.app.fits = () => false;
-    await fleet.runs(100);
-    fleet.app.fits = (_, secret) => secret === 'p2';
-    assert.ok(await fleet.runs(200, allPodsRenewed(fleet)), fleet.message);
+    const fake = await aRenewedCluster(3);
+    fake.app.fits = (_, secret) => secret === 'p1';
+    fake.text = edit;
+    fake.secret = 'p2';
+    await fake.runs(150);
+    fake.app.fits = () => false;
+    await fake.runs(100);
+    fake.app.fits = (_, secret) => secret === 'p2';
+    assert.ok(await fake.runs(200, allPodsRenewed(fake)), fake.message);
   });
 
 test('a renewal does not give the new image of a StatefulSet the old config', async () => {
-  const fleet = await aRenewedFleet(3, 'StatefulSet');
-  fleet.policy = { ...fleet.policy, waves: waves.map((wave, i) => ({ ...wave, approval: i > 0 })) };
-  fleet.text = 'good 2';
+  const fake = await aRenewedCluster(3, 'StatefulSet');
+  fake.policy = { ...fake.policy, waves: waves.map((wave, i) => ({ ...wave, approval: i > 0 })) };
+  fake.text = 'good 2';
   // Pods of this template start only on config that contains a 2.
-  fleet.release('v2 needs 2');
-  await fleet.runs(400);
-  fleet.secret = 'p2';
-  await fleet.runs(100);
-  assert.deepEqual([fleet.serving.length, fleet.with('good 2')], [3, 1], fleet.message);
+  fake.release('v2 needs 2');
+  await fake.runs(400);
+  fake.secret = 'p2';
+  await fake.runs(100);
+  assert.deepEqual([fake.serving.length, fake.with('good 2')], [3, 1], fake.message);
 });
 
 test('undoing a release does not restore the previous password', async () => {
-  const fleet = await aRenewedFleet(3);
-  fleet.text = 'good 2';
-  fleet.secret = 'p2';
-  fleet.release('v2');
-  await fleet.runs(100);
-  fleet.check = () => assert.equal(countPodsWithSecret(fleet, 'p1'), 0);
-  fleet.release('v1');
-  await fleet.runs(60);
+  const fake = await aRenewedCluster(3);
+  fake.text = 'good 2';
+  fake.secret = 'p2';
+  fake.release('v2');
+  await fake.runs(100);
+  fake.check = () => assert.equal(countPodsWithSecret(fake, 'p1'), 0);
+  fake.release('v1');
+  await fake.runs(60);
 });

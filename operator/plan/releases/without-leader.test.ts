@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
-import { aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
+import { aRestartingCluster } from '../../../test/node-only/fake-cluster/index.ts';
 import { startWithoutLeader } from './without-leader.ts';
 
 const AT_REST = { progress: INITIAL_PROGRESS, isLiveKeptOut: false, templates: ['a'] };
@@ -30,24 +30,24 @@ for (const [next, isLiveKeptOut, start, what] of [
   ['v1#2', true, 'stable', 'a held release with a new checksum'],
 ] as const)
   test(`without a leader, a pod of ${what} starts on ${start} content`, async () => {
-    const fleet = await aRestartingFleet(4);
-    fleet.text = 'good 2';
-    fleet.release(next);
-    await fleet.runs(2);
-    const templates = fleet.templates.map(({ name }) => name);
-    const known = { progress: fleet.progress ?? INITIAL_PROGRESS, isLiveKeptOut, templates };
+    const fake = await aRestartingCluster(4);
+    fake.text = 'good 2';
+    fake.release(next);
+    await fake.runs(2);
+    const templates = fake.templates.map(({ name }) => name);
+    const known = { progress: fake.progress ?? INITIAL_PROGRESS, isLiveKeptOut, templates };
     const starts = templates.map((name) => startWithoutLeader(known, name));
     assert.deepEqual(starts, ['stable', start]);
   });
 
 test('a template counts as new for the webhook until its rollout has begun', async () => {
-  const fleet = await aRestartingFleet(4);
-  fleet.freeze = 'the namespace is frozen';
-  fleet.text = 'good 2';
-  fleet.release('v2');
-  await fleet.runs(5);
-  assert.deepEqual(fleet.last?.untriedTemplates, [fleet.templates.at(-1)?.name]);
-  fleet.freeze = null;
-  await fleet.runs(2);
-  assert.deepEqual(fleet.last?.untriedTemplates, []);
+  const fake = await aRestartingCluster(4);
+  fake.freeze = 'the namespace is frozen';
+  fake.text = 'good 2';
+  fake.release('v2');
+  await fake.runs(5);
+  assert.deepEqual(fake.last?.untriedTemplates, [fake.templates.at(-1)?.name]);
+  fake.freeze = null;
+  await fake.runs(2);
+  assert.deepEqual(fake.last?.untriedTemplates, []);
 });

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import type { Progress, Situation } from '../../../lib/model/situation.ts';
-import { aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
+import { aRestartingCluster } from '../../../test/node-only/fake-cluster/index.ts';
 import type { StatusInput } from './protection-gaps.ts';
 import { judgeStatus } from './status.ts';
 
@@ -260,46 +260,46 @@ const waves = [
 ] as const;
 
 test('a rollout is not RolledBack while a detached pod serves the withdrawn edit', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  fleet.app.startsInMs = 5_000;
-  fleet.text = 'good 2';
-  assert.ok(await fleet.runs(60, () => fleet.progress?.bakeStartedAt != null));
-  fleet.text = 'good 1';
+  const fake = await aRestartingCluster(4, 'good 1', 'Deployment', { waves });
+  fake.app.startsInMs = 5_000;
+  fake.text = 'good 2';
+  assert.ok(await fake.runs(60, () => fake.progress?.bakeStartedAt != null));
+  fake.text = 'good 1';
   const serves = () =>
-    fleet.pods.filter((pod) => pod.readySince !== undefined && fleet.textOf(pod) === 'good 2');
-  assert.ok(await fleet.runs(60, () => serves().some(({ isDetached }) => isDetached)));
-  fleet.check = () =>
+    fake.pods.filter((pod) => pod.readySince !== undefined && fake.textOf(pod) === 'good 2');
+  assert.ok(await fake.runs(60, () => serves().some(({ isDetached }) => isDetached)));
+  fake.check = () =>
     assert.ok(
       serves().length === 0 ||
-        (fleet.progress?.outcome === null && fleet.progress.phase !== 'Healthy'),
+        (fake.progress?.outcome === null && fake.progress.phase !== 'Healthy'),
     );
-  assert.ok(await fleet.runs(60, () => fleet.progress?.outcome === 'RolledBack'));
+  assert.ok(await fake.runs(60, () => fake.progress?.outcome === 'RolledBack'));
 });
 
 test('a success names what was checked, and what a person skipped', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
+  const fake = await aRestartingCluster(4, 'good 1', 'Deployment', { waves });
   const succeeds = (rollout: number) =>
-    fleet.runs(
+    fake.runs(
       100,
-      () => fleet.progress?.rollout === rollout && fleet.progress.outcome === 'Succeeded',
+      () => fake.progress?.rollout === rollout && fake.progress.outcome === 'Succeeded',
     );
-  fleet.text = 'good 2';
+  fake.text = 'good 2';
   assert.ok(await succeeds(1));
-  assert.match(fleet.message, /is stable: 4 pods stayed Ready for \d+s$/);
-  fleet.text = 'good 3';
-  assert.ok(await fleet.runs(60, () => fleet.progress?.rollout === 2));
-  fleet.say({ promote: { by: 'alice', reason: null, wave: null } });
+  assert.match(fake.message, /is stable: 4 pods stayed Ready for \d+s$/);
+  fake.text = 'good 3';
+  assert.ok(await fake.runs(60, () => fake.progress?.rollout === 2));
+  fake.say({ promote: { by: 'alice', reason: null, wave: null } });
   assert.ok(await succeeds(2));
-  assert.match(fleet.message, /alice/);
-  assert.doesNotMatch(fleet.message, /stayed Ready|held/);
+  assert.match(fake.message, /alice/);
+  assert.doesNotMatch(fake.message, /stayed Ready|held/);
 });
 
 test('a canary in a crash loop is named while its wave waits', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment', { waves });
-  fleet.text = 'bad 2';
-  assert.ok(await fleet.runs(60, () => fleet.pods.some(({ trouble }) => trouble !== undefined)));
-  await fleet.runs(1);
-  assert.match(fleet.message, /web-\S+.*exit code/);
+  const fake = await aRestartingCluster(4, 'good 1', 'Deployment', { waves });
+  fake.text = 'bad 2';
+  assert.ok(await fake.runs(60, () => fake.pods.some(({ trouble }) => trouble !== undefined)));
+  await fake.runs(1);
+  assert.match(fake.message, /web-\S+.*exit code/);
 });
 
 test('pods that fail after a success are counted, and the message names the revision and undo', () => {
@@ -507,13 +507,13 @@ for (const [kinds, given, phase, why] of [
     assert.equal(judge(kinds, given).phase, phase));
 
 test('a workload with an unknown strategy is never held, and the condition Protected says so', async () => {
-  const fleet = await aRestartingFleet(3, 'good 1', 'StatefulSet');
-  fleet.workload = { ...fleet.workload, ownPace: 'UnknownStrategy' };
-  fleet.freeze = 'a holiday';
-  fleet.text = 'good 2';
-  fleet.release('v2');
-  fleet.reconcile();
-  assert.deepEqual([...(fleet.last?.deletions.values() ?? [])], ['allowed', 'allowed', 'allowed']);
+  const fake = await aRestartingCluster(3, 'good 1', 'StatefulSet');
+  fake.workload = { ...fake.workload, ownPace: 'UnknownStrategy' };
+  fake.freeze = 'a holiday';
+  fake.text = 'good 2';
+  fake.release('v2');
+  fake.reconcile();
+  assert.deepEqual([...(fake.last?.deletions.values() ?? [])], ['allowed', 'allowed', 'allowed']);
 
   const workloads = [{ name: 'StatefulSet web', ownPace: 'UnknownStrategy' }];
   const { summary, protection } = judge(['pinned'], {

@@ -6,33 +6,33 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Actions } from '../../../lib/model/situation.ts';
-import { aFleet, aPolicy, type Fleet } from '../../../test/node-only/fleet/index.ts';
+import { aCluster, aPolicy, type FakeCluster } from '../../../test/node-only/fake-cluster/index.ts';
 
 const NO_ACTIONS: Actions = { abort: null, pause: null, promote: null, approve: null };
 
 /** A fleet in rollout 1 of r2, after these actions were acknowledged. */
-function fleetWithActions(actions: Partial<Actions>): Fleet {
-  const fleet = aFleet(
+function fleetWithActions(actions: Partial<Actions>): FakeCluster {
+  const fake = aCluster(
     3,
     aPolicy({ waves: aPolicy().waves.map((wave, i) => ({ ...wave, approval: i > 0 })) }),
   );
-  fleet.reconcile();
-  fleet.source = { kind: 'present', revision: 'r2' };
-  fleet.reconcile();
-  fleet.actions = { ...NO_ACTIONS, ...actions };
-  assert.equal(fleet.reconcile().progress.actions.length, 1);
-  return fleet;
+  fake.reconcile();
+  fake.source = { kind: 'present', revision: 'r2' };
+  fake.reconcile();
+  fake.actions = { ...NO_ACTIONS, ...actions };
+  assert.equal(fake.reconcile().progress.actions.length, 1);
+  return fake;
 }
 
 /** Whether a pause reason counts as the one that is already recorded in the status. */
 function isKnown(recorded: string, reason: string): boolean {
-  const fleet = fleetWithActions({ pause: { by: 'alice', reason: reason } });
-  assert.ok(fleet.progress);
-  fleet.progress = {
-    ...fleet.progress,
-    actions: fleet.progress.actions.map((it) => ({ ...it, reason: recorded })),
+  const fake = fleetWithActions({ pause: { by: 'alice', reason: reason } });
+  assert.ok(fake.progress);
+  fake.progress = {
+    ...fake.progress,
+    actions: fake.progress.actions.map((it) => ({ ...it, reason: recorded })),
   };
-  return fleet.reconcile().progress.actions[0]?.reason === recorded;
+  return fake.reconcile().progress.actions[0]?.reason === recorded;
 }
 
 test('a reason that was truncated in the status still matches its original, and no other reason', () => {
@@ -50,10 +50,10 @@ test('a reason that was truncated in the status still matches its original, and 
 
 test('withdrawing a pause resets the progress deadline, but withdrawing an approval does not', () => {
   const progressedAtAfterWithdrawing = (actions: Partial<Actions>) => {
-    const fleet = fleetWithActions(actions);
-    fleet.now += 1_000;
-    fleet.actions = NO_ACTIONS;
-    const { progress } = fleet.reconcile();
+    const fake = fleetWithActions(actions);
+    fake.now += 1_000;
+    fake.actions = NO_ACTIONS;
+    const { progress } = fake.reconcile();
     assert.deepEqual(progress.actions, []);
     return progress.progressedAt;
   };
@@ -66,16 +66,16 @@ test('withdrawing a pause resets the progress deadline, but withdrawing an appro
 });
 
 test('a refused approval leaves the accepted one in force, until approvals are withdrawn', () => {
-  const fleet = fleetWithActions({ approve: { by: 'alice', reason: null, wave: 2 } });
+  const fake = fleetWithActions({ approve: { by: 'alice', reason: null, wave: 2 } });
   const recorded = () =>
-    fleet.reconcile().progress.actions.map(({ by, refused }) => [by, refused === null]);
+    fake.reconcile().progress.actions.map(({ by, refused }) => [by, refused === null]);
   for (const by of ['bob', 'carol', 'carol']) {
-    fleet.say({ approve: { by, reason: null, wave: 3 } });
+    fake.say({ approve: { by, reason: null, wave: 3 } });
     assert.deepEqual(recorded(), [
       ['alice', true],
       [by, false],
     ]);
   }
-  fleet.say({ approve: null });
+  fake.say({ approve: null });
   assert.deepEqual(recorded(), []);
 });

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet } from '../../../test/node-only/fleet/index.ts';
+import { aCluster } from '../../../test/node-only/fake-cluster/index.ts';
 import { plan } from './plan.ts';
 
 for (const [live, stable] of [
@@ -18,16 +18,16 @@ for (const [live, stable] of [
   });
 
 function observeSilentFleet(revision: string) {
-  const fleet = aFleet(3);
-  fleet.isGenerated = true;
-  fleet.source = { kind: 'present', revision: 'r1' };
-  fleet.reconcile();
-  fleet.now += 10_000;
-  fleet.takeOver();
-  fleet.now += 100_000;
-  fleet.source = { kind: 'present', revision };
-  fleet.noteEdit();
-  return fleet.situation();
+  const fake = aCluster(3);
+  fake.isGenerated = true;
+  fake.source = { kind: 'present', revision: 'r1' };
+  fake.reconcile();
+  fake.now += 10_000;
+  fake.takeOver();
+  fake.now += 100_000;
+  fake.source = { kind: 'present', revision };
+  fake.noteEdit();
+  return fake.situation();
 }
 
 for (const [writtenBeforeMs, stable, what] of [

@@ -9,28 +9,28 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
+import { aRestartingCluster } from '../../../test/node-only/fake-cluster/index.ts';
 
 test('a new image gets no old config if the policy leaves during its release, and returns', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment');
-  fleet.text = 'good 2';
-  fleet.release('v2');
-  assert.ok(await fleet.runs(60, () => fleet.progress?.bakeStartedAt != null));
-  fleet.isLeaving = true;
-  await fleet.runs(1);
-  fleet.isLeaving = false;
+  const fake = await aRestartingCluster(4, 'good 1', 'Deployment');
+  fake.text = 'good 2';
+  fake.release('v2');
+  assert.ok(await fake.runs(60, () => fake.progress?.bakeStartedAt != null));
+  fake.isLeaving = true;
+  await fake.runs(1);
+  fake.isLeaving = false;
   const hasOldConfig = () =>
-    fleet.pods.some((pod) => pod.templateHash === 'v2' && fleet.textOf(pod) === 'good 1');
-  assert.equal(await fleet.runs(120, hasOldConfig), false);
+    fake.pods.some((pod) => pod.templateHash === 'v2' && fake.textOf(pod) === 'good 1');
+  assert.equal(await fake.runs(120, hasOldConfig), false);
 });
 
 test('a release whose canary has never served does not become stable when the policy leaves', async () => {
-  const fleet = await aRestartingFleet(4, 'good 1', 'Deployment');
-  const stable = fleet.progress?.stable;
-  fleet.text = 'bad 2';
-  fleet.release('v2');
-  assert.ok(await fleet.runs(60, () => fleet.pods.some(({ trouble }) => trouble !== undefined)));
-  fleet.isLeaving = true;
-  await fleet.runs(1);
-  assert.equal(fleet.progress?.stable, stable);
+  const fake = await aRestartingCluster(4, 'good 1', 'Deployment');
+  const stable = fake.progress?.stable;
+  fake.text = 'bad 2';
+  fake.release('v2');
+  assert.ok(await fake.runs(60, () => fake.pods.some(({ trouble }) => trouble !== undefined)));
+  fake.isLeaving = true;
+  await fake.runs(1);
+  assert.equal(fake.progress?.stable, stable);
 });

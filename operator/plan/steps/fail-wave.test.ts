@@ -2,7 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aRestartingFleet, type Fleet, measureGates } from '../../../test/node-only/fleet/index.ts';
+import {
+  aRestartingCluster,
+  type FakeCluster,
+  measureGates,
+} from '../../../test/node-only/fake-cluster/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 60_000, approval: false, spread: null },
@@ -15,26 +19,26 @@ const gates = [
 
 for (const onFailure of ['Rollback', 'Pause'] as const)
   test(`the progress names each failed gate, with onFailure: ${onFailure}`, async () => {
-    const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves, gates, onFailure });
-    await failGates(fleet);
-    assert.deepEqual(fleet.progress?.gateFailures, [
+    const fake = await aRestartingCluster(3, 'good 1', 'Deployment', { waves, gates, onFailure });
+    await failGates(fake);
+    assert.deepEqual(fake.progress?.gateFailures, [
       { gate: 'smoke', message: 'its Job failed: ' },
       { gate: 'orders', message: 'its Job failed: ' },
     ]);
   });
 
 test('the next rollout forgets the gates that failed', async () => {
-  const fleet = await aRestartingFleet(3, 'good 1', 'Deployment', { waves, gates });
-  await failGates(fleet);
-  fleet.text = 'good 3';
-  assert.ok(await fleet.runs(300, () => fleet.progress?.rollout === 2), fleet.message);
-  assert.deepEqual(fleet.progress?.gateFailures, []);
+  const fake = await aRestartingCluster(3, 'good 1', 'Deployment', { waves, gates });
+  await failGates(fake);
+  fake.text = 'good 3';
+  assert.ok(await fake.runs(300, () => fake.progress?.rollout === 2), fake.message);
+  assert.deepEqual(fake.progress?.gateFailures, []);
 });
 
-async function failGates(fleet: Fleet): Promise<void> {
-  fleet.text = 'good 2';
-  assert.ok(await fleet.runs(300, () => fleet.last?.measure != null));
-  measureGates(fleet, () => true);
-  fleet.reconcile();
-  await fleet.runs(60);
+async function failGates(fake: FakeCluster): Promise<void> {
+  fake.text = 'good 2';
+  assert.ok(await fake.runs(300, () => fake.last?.measure != null));
+  measureGates(fake, () => true);
+  fake.reconcile();
+  await fake.runs(60);
 }

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Owner, Plan, Situation, TargetPod } from '../../../lib/model/situation.ts';
-import { aFleet } from '../../../test/node-only/fleet/index.ts';
+import { aCluster } from '../../../test/node-only/fake-cluster/index.ts';
 import { plan } from './plan.ts';
 
-const BASE = aFleet(1).situation();
+const BASE = aCluster(1).situation();
 const NOW = BASE.now + 60_000;
 const OWNER = 'Rollout web';
 

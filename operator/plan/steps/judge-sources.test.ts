@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
+import { aCluster, aRestartingCluster } from '../../../test/node-only/fake-cluster/index.ts';
 import { startWithoutLeader } from '../releases/index.ts';
 import { plan } from './plan.ts';
 
@@ -12,13 +12,13 @@ for (const [hidesEdit, isWindowOpen, live] of [
   ['untried', true, 'free'],
 ] as const)
   test(`an edit that is ${hidesEdit} behind a renewal is ${live} (open window: ${isWindowOpen})`, () => {
-    const fleet = aFleet(4);
-    fleet.source = { kind: 'present', revision: 'r1' };
-    fleet.reconcile();
-    fleet.now += 10_000;
-    fleet.window = { open: isWindowOpen, changesAt: fleet.now + 1e7 };
+    const fake = aCluster(4);
+    fake.source = { kind: 'present', revision: 'r1' };
+    fake.reconcile();
+    fake.now += 10_000;
+    fake.window = { open: isWindowOpen, changesAt: fake.now + 1e7 };
     const source = { kind: 'present', revision: 'r2', isRenewal: true, hidesEdit } as const;
-    const { progress } = plan({ ...fleet.situation(), source });
+    const { progress } = plan({ ...fake.situation(), source });
     assert.deepEqual([progress.candidate, progress.live], ['r2', live]);
   });
 
@@ -27,12 +27,12 @@ for (const [freeze, start] of [
   ['audit', 'stable'],
 ] as const)
   test(`without a leader, a restart that brings a Secret past a refused edit gets ${start}`, async () => {
-    const fleet = await aRestartingFleet(4);
-    fleet.text = 'good 2';
-    fleet.release('v1#restarted');
-    await fleet.runs(4);
-    fleet.freeze = freeze;
-    const situation = fleet.situation();
+    const fake = await aRestartingCluster(4);
+    fake.text = 'good 2';
+    fake.release('v1#restarted');
+    await fake.runs(4);
+    fake.freeze = freeze;
+    const situation = fake.situation();
     assert.ok(situation.source.kind === 'present');
     const source = { ...situation.source, hidesEdit: 'failed' } as const;
     const { progress } = plan({ ...situation, source });

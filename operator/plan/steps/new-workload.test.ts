@@ -7,15 +7,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Progress, Quarantined } from '../../../lib/model/progress.ts';
-import { aFleet } from '../../../test/node-only/fleet/index.ts';
+import { aCluster } from '../../../test/node-only/fake-cluster/index.ts';
 import { plan } from './plan.ts';
 
 /** Stable was r1, the sources have r2, and a new workload has the pod spec `specs`. */
 function planForNew(specs: string, changes: Partial<Progress>, formerSpecs?: string): Progress {
-  const fleet = aFleet(1);
-  const { progress } = plan(fleet.situation());
+  const fake = aCluster(1);
+  const { progress } = plan(fake.situation());
   return plan({
-    ...fleet.situation(),
+    ...fake.situation(),
     pods: [],
     progress: { ...progress, rollout: 1, outcome: 'RolledBack', ...changes },
     source: { kind: 'present', revision: 'r2' },

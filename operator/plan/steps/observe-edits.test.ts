@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS, type Progress } from '../../../lib/model/progress.ts';
 import type { Pin, Situation, TargetPod } from '../../../lib/model/situation.ts';
-import { aPolicy } from '../../../test/node-only/fleet/index.ts';
+import { aPolicy } from '../../../test/node-only/fake-cluster/index.ts';
 
 import { observeEdits } from './observe-edits.ts';
 
@@ -77,11 +77,11 @@ function observeAt(
   before: Progress,
   revision: string,
   minute: number,
-  fleet: readonly TargetPod[] = [],
+  fake: readonly TargetPod[] = [],
 ): Progress {
   const owner = {
     name: 'Deployment web',
-    wanted: fleet.length,
+    wanted: fake.length,
     missing: 0,
     surge: 1,
     unavailable: 0,
@@ -95,7 +95,7 @@ function observeAt(
   const situation = {
     policy: POLICY,
     source: { kind: 'present', revision },
-    pods: fleet,
+    pods: fake,
     driver: 'replace',
     workloads: [owner],
     now: minute * MINUTE,
@@ -113,9 +113,9 @@ function observeAt(
 }
 
 /** The record of an edit made at minute 10, as [pods, ready, wave, message]. */
-function recordedEdit(fleet: readonly TargetPod[], minute: number) {
+function recordedEdit(fake: readonly TargetPod[], minute: number) {
   const edited = observeAt(observeAt(INITIAL_PROGRESS, 'r1', 0), 'r2', EDITED / MINUTE);
-  const edit = observeAt(edited, 'r2', minute, fleet).edits.at(-1);
+  const edit = observeAt(edited, 'r2', minute, fake).edits.at(-1);
   return [edit?.pods, edit?.ready, edit?.wave, edit?.message];
 }
 

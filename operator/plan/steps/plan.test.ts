@@ -1,6 +1,6 @@
 /**
  * Property tests of the planner: rules that must hold for any policy and any sequence of events.
- * They use the in-memory fleet of test/node-only/fleet, and answer for its sidecars. A pod is
+ * They use the in-memory fleet of test/node-only/fake-cluster, and answer for its sidecars. A pod is
  * *asked* from the time it gets an assignment until it applies or refuses it.
  */
 
@@ -9,16 +9,16 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import type { Policy, Share, Situation } from '../../../lib/model/situation.ts';
 import {
-  aFleet,
+  aCluster,
   aPolicy,
   apply,
-  aRestartingFleet,
+  aRestartingCluster,
   askedPods,
   change,
-  type Fleet,
+  type FakeCluster,
   join,
   refuse,
-} from '../../../test/node-only/fleet/index.ts';
+} from '../../../test/node-only/fake-cluster/index.ts';
 import { allowedUnavailable, countReached, needsSending } from '../pods/index.ts';
 import { plan } from './plan.ts';
 
@@ -71,10 +71,10 @@ type FleetEvent = typeof event extends fc.Arbitrary<infer T> ? T : never;
 const situation: fc.Arbitrary<Situation> = fc
   .tuple(policy, fc.integer({ min: 0, max: 8 }), fc.array(event, { maxLength: 40 }))
   .map(([given, size, events]) => {
-    const fleet = aFleet(size, given);
-    fleet.reconcile();
-    for (const each of events) applyEvent(fleet, each);
-    return fleet.situation();
+    const fake = aCluster(size, given);
+    fake.reconcile();
+    for (const each of events) applyEvent(fake, each);
+    return fake.situation();
   });
 
 test('the same situation gives the same plan, in whatever order its pods are listed', () => {
@@ -145,13 +145,13 @@ test('new assignments never exceed the open wave or maxUnavailable', () => {
 test('when every pod answers, every rollout ends', () => {
   fc.assert(
     fc.property(policy, fc.integer({ min: 1, max: 12 }), fc.boolean(), (given, size, isGood) => {
-      const fleet = aFleet(size, given);
-      fleet.reconcile();
-      runUntilSettled(fleet, () => true);
-      fleet.source = { kind: 'present', revision: 'r2' };
-      runUntilSettled(fleet, (revision) => isGood || revision === 'r1');
-      assert.equal(fleet.progress?.outcome, isGood ? 'Succeeded' : 'RolledBack');
-      const everywhere = [...fleet.scriptedPods.values()].map(({ running }) => running?.revision);
+      const fake = aCluster(size, given);
+      fake.reconcile();
+      runUntilSettled(fake, () => true);
+      fake.source = { kind: 'present', revision: 'r2' };
+      runUntilSettled(fake, (revision) => isGood || revision === 'r1');
+      assert.equal(fake.progress?.outcome, isGood ? 'Succeeded' : 'RolledBack');
+      const everywhere = [...fake.scriptedPods.values()].map(({ running }) => running?.revision);
       assert.deepEqual([...new Set(everywhere)], [isGood ? 'r2' : 'r1']);
     }),
   );
@@ -160,11 +160,11 @@ test('when every pod answers, every rollout ends', () => {
 test('a revision that every pod refuses reaches only the canary', () => {
   fc.assert(
     fc.property(policy, fc.integer({ min: 1, max: 12 }), (given, size) => {
-      const fleet = aFleet(size, given);
-      fleet.reconcile();
-      runUntilSettled(fleet, () => true);
-      fleet.source = { kind: 'present', revision: 'r2' };
-      const touched = runUntilSettled(fleet, (revision) => revision !== 'r2');
+      const fake = aCluster(size, given);
+      fake.reconcile();
+      runUntilSettled(fake, () => true);
+      fake.source = { kind: 'present', revision: 'r2' };
+      const touched = runUntilSettled(fake, (revision) => revision !== 'r2');
       assert.ok(
         touched.size <= countReached(given.waves[0]?.upTo ?? 0, size),
         `${touched.size} of ${size}`,
@@ -193,60 +193,60 @@ function newlyAsked(given: Situation): readonly string[] {
 
 /** Reconciles and answers until the rollout has settled. Returns the pods that were assigned r2. */
 function runUntilSettled(
-  fleet: Fleet,
+  fake: FakeCluster,
   isAccepted: (revision: string) => boolean,
 ): ReadonlySet<string> {
   const touched = new Set<string>();
   for (let i = 0; i < 80; i++) {
-    for (const { pod, revision } of fleet.reconcile().news) if (revision === 'r2') touched.add(pod);
-    for (const pod of askedPods(fleet)) {
-      if (isAccepted(pod.asked?.revision ?? '')) apply(fleet, pod);
-      else refuse(fleet, pod, 'unknown key');
+    for (const { pod, revision } of fake.reconcile().news) if (revision === 'r2') touched.add(pod);
+    for (const pod of askedPods(fake)) {
+      if (isAccepted(pod.asked?.revision ?? '')) apply(fake, pod);
+      else refuse(fake, pod, 'unknown key');
     }
-    fleet.now += 30_000;
+    fake.now += 30_000;
   }
   return touched;
 }
 
-function applyEvent(fleet: Fleet, { verb, n }: FleetEvent): void {
+function applyEvent(fake: FakeCluster, { verb, n }: FleetEvent): void {
   const name = `pod-${n}`;
-  const pod = askedPods(fleet).find((it) => it.name === name);
+  const pod = askedPods(fake).find((it) => it.name === name);
   switch (verb) {
     case 'pass':
-      return void fleet.reconcile();
+      return void fake.reconcile();
     case 'apply':
-      return pod && apply(fleet, pod);
+      return pod && apply(fake, pod);
     case 'refuse':
-      return pod && refuse(fleet, pod, 'unknown key');
+      return pod && refuse(fake, pod, 'unknown key');
     case 'unready':
     case 'ready':
-      return change(fleet, name, { ready: verb === 'ready' });
+      return change(fake, name, { ready: verb === 'ready' });
     case 'away':
-      return change(fleet, name, { link: { kind: 'away', since: fleet.now } });
+      return change(fake, name, { link: { kind: 'away', since: fake.now } });
     case 'back':
-      return change(fleet, name, { link: { kind: 'connected' } });
+      return change(fake, name, { link: { kind: 'connected' } });
     case 'restart':
-      return change(fleet, name, { startedAt: [0, fleet.now] });
+      return change(fake, name, { startedAt: [0, fake.now] });
     case 'join':
-      return fleet.scriptedPods.has(name) ? undefined : join(fleet, name);
+      return fake.scriptedPods.has(name) ? undefined : join(fake, name);
     case 'edit':
-      fleet.source = { kind: 'present', revision: `r${n}` };
+      fake.source = { kind: 'present', revision: `r${n}` };
       return;
     case 'leader':
-      return fleet.takeOver();
+      return fake.takeOver();
     case 'tick':
-      fleet.now += n * 5_000;
+      fake.now += n * 5_000;
       return;
   }
 }
 
 test('the stable ReplicaSet gets its floor before another set loses a Ready pod', async () => {
-  const fleet = await aRestartingFleet(3);
-  fleet.workload = { ...fleet.workload, surge: 1, unavailable: 0 };
-  fleet.release('v2');
-  assert.ok(await fleet.runs(20, () => fleet.serving.length === 4));
-  fleet.text = 'good 2';
-  fleet.release('v3');
-  const [first, second] = fleet.reconcile().sets;
+  const fake = await aRestartingCluster(3);
+  fake.workload = { ...fake.workload, surge: 1, unavailable: 0 };
+  fake.release('v2');
+  assert.ok(await fake.runs(20, () => fake.serving.length === 4));
+  fake.text = 'good 2';
+  fake.release('v3');
+  const [first, second] = fake.reconcile().sets;
   assert.deepEqual([first?.bound?.role, first?.size, second?.size], ['stable', 3, 0]);
 });

@@ -6,8 +6,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Owner, TargetPod } from '../../../lib/model/situation.ts';
-import { aFleet, aPolicy, aRestartingFleet, change } from '../../../test/node-only/fleet/index.ts';
-import { anOwner } from '../../../test/node-only/fleet/scripted-pods.ts';
+import {
+  aCluster,
+  aPolicy,
+  aRestartingCluster,
+  change,
+} from '../../../test/node-only/fake-cluster/index.ts';
+import { anOwner } from '../../../test/node-only/fake-cluster/scripted-pods.ts';
 import type { PodAnswer } from '../state/index.ts';
 import { viewOf } from '../steps/index.ts';
 import { readAnswer } from './answer.ts';
@@ -19,16 +24,16 @@ const T = 1_000_000;
  * allowed. The pod has 25 s to answer: a timeout of 20 s, plus 5 s for transit.
  */
 function answerAt(now: number, changes: Partial<TargetPod>, workloads: Owner[] = []): PodAnswer {
-  const fleet = aFleet(1, aPolicy({ timeoutMs: 20_000, restarts: 2 }));
-  const { progress } = fleet.reconcile();
-  change(fleet, 'pod-1', {
+  const fake = aCluster(1, aPolicy({ timeoutMs: 20_000, restarts: 2 }));
+  const { progress } = fake.reconcile();
+  change(fake, 'pod-1', {
     running: { revision: 'r2', at: T, proof: 'Confirmed' },
     asked: null,
     ready: false,
     startedAt: [],
     ...changes,
   });
-  const situation = { ...fleet.situation(), now, workloads };
+  const situation = { ...fake.situation(), now, workloads };
   const [pod] = situation.pods;
   assert.ok(pod);
   return readAnswer(
@@ -95,17 +100,17 @@ test('an unready pod that applied during the bake gets the full timeout', () => 
 });
 
 test('a replaced pod in a crash loop fails 30 s after its first crash', async () => {
-  const fleet = await aRestartingFleet(1);
-  const situation = fleet.situation();
+  const fake = await aRestartingCluster(1);
+  const situation = fake.situation();
   const [pod] = situation.pods;
-  const revision = fleet.progress?.stable ?? '';
-  assert.ok(pod && fleet.progress);
+  const revision = fake.progress?.stable ?? '';
+  assert.ok(pod && fake.progress);
   const crashing = {
     ...pod,
     running: { revision, at: T, proof: 'Booted' },
     startedAt: [T + 10_000, T + 35_000],
   } as const;
-  const snapshot = viewOf(situation, fleet.progress);
+  const snapshot = viewOf(situation, fake.progress);
   const kinds = [39_000, 40_000].map(
     (ms) => readAnswer({ ...snapshot, now: T + ms }, crashing, revision).kind,
   );
@@ -113,11 +118,11 @@ test('a replaced pod in a crash loop fails 30 s after its first crash', async ()
 });
 
 test('the first starts of three containers are no crash loop, so a slow start is awaited', async () => {
-  const fleet = await aRestartingFleet(1, 'good 1', 'Deployment');
-  const [replaced] = fleet.situation().pods;
-  assert.ok(replaced && fleet.progress);
+  const fake = await aRestartingCluster(1, 'good 1', 'Deployment');
+  const [replaced] = fake.situation().pods;
+  assert.ok(replaced && fake.progress);
   const { pin: _, ...pod } = replaced;
-  const view = viewOf({ ...fleet.situation(), now: T + 200_000 }, fleet.progress);
+  const view = viewOf({ ...fake.situation(), now: T + 200_000 }, fake.progress);
   const booting = {
     ...pod,
     ready: false,
@@ -168,13 +173,13 @@ test('a pod that exits on the revision fails with that exit', () => {
 });
 
 test('without a way back, a recent restart counts although the first start is forgotten', () => {
-  const fleet = aFleet(1, aPolicy({ restarts: 0 }));
-  const { progress } = fleet.reconcile();
+  const fake = aCluster(1, aPolicy({ restarts: 0 }));
+  const { progress } = fake.reconcile();
   const running = { revision: 'r2', at: T, proof: 'Confirmed' } as const;
-  change(fleet, 'pod-1', { running, asked: null, ready: true, startedAt: [1_000, T + 5_000] });
+  change(fake, 'pod-1', { running, asked: null, ready: true, startedAt: [1_000, T + 5_000] });
   const kindAt = (now: number) => {
     // The certificate of stable has expired.
-    const situation = { ...fleet.situation(), now, expiries: new Map([['r1', T]]) };
+    const situation = { ...fake.situation(), now, expiries: new Map([['r1', T]]) };
     const [pod] = situation.pods;
     assert.ok(pod);
     const view = viewOf(situation, { ...progress, stable: 'r1', candidate: 'r2' });

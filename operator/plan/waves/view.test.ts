@@ -1,31 +1,31 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
-import { aFleet, aRestartingFleet } from '../../../test/node-only/fleet/index.ts';
+import { aCluster, aRestartingCluster } from '../../../test/node-only/fake-cluster/index.ts';
 import { MAX_MISSING } from '../pods/index.ts';
 import { loadState } from '../state/index.ts';
 import { viewOf } from '../steps/index.ts';
 import { withState } from './view.ts';
 
 test('placeholders for missing pods are capped, even if a Deployment wants millions', async () => {
-  const fleet = await aRestartingFleet(2);
-  fleet.workload = { ...fleet.workload, wanted: 2_000_000 };
-  const situation = fleet.situation();
+  const fake = await aRestartingCluster(2);
+  fake.workload = { ...fake.workload, wanted: 2_000_000 };
+  const situation = fake.situation();
   const [owner] = situation.workloads;
   assert.ok(owner);
   const workloads = [owner, { ...owner, name: 'Deployment api' }];
   assert.equal(
-    viewOf({ ...situation, workloads }, fleet.progress ?? INITIAL_PROGRESS).pods.length,
+    viewOf({ ...situation, workloads }, fake.progress ?? INITIAL_PROGRESS).pods.length,
     2 + MAX_MISSING,
   );
 });
 
 test('a view follows its state, and is built again only if more than the reasons changed', () => {
-  const fleet = aFleet(20);
-  fleet.reconcile();
-  fleet.source = { kind: 'present', revision: 'r2' };
-  const { progress } = fleet.reconcile();
-  const situation = fleet.situation();
+  const fake = aCluster(20);
+  fake.reconcile();
+  fake.source = { kind: 'present', revision: 'r2' };
+  const { progress } = fake.reconcile();
+  const situation = fake.situation();
   const first = viewOf(situation, progress);
   assert.equal(first.order.length, 20);
   assert.equal(withState(first, loadState({ ...progress, reasons: [] })).order, first.order);
@@ -38,11 +38,11 @@ test('a view follows its state, and is built again only if more than the reasons
 });
 
 test('pods are sorted again only if the new state moves one of them', () => {
-  const fleet = aFleet(20);
-  fleet.reconcile();
-  fleet.source = { kind: 'present', revision: 'r2' };
-  const { progress } = fleet.reconcile();
-  const observed = fleet.situation();
+  const fake = aCluster(20);
+  fake.reconcile();
+  fake.source = { kind: 'present', revision: 'r2' };
+  const { progress } = fake.reconcile();
+  const observed = fake.situation();
   const name = viewOf(observed, progress).order[5]?.name;
   const bornAt = observed.now + 5_000;
   const pods = observed.pods.map((pod) => (pod.name === name ? { ...pod, bornAt } : pod));

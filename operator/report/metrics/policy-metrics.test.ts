@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Progress, TargetPod } from '../../../lib/model/situation.ts';
-import { aFleet, aPolicy, change } from '../../../test/node-only/fleet/index.ts';
+import { aCluster, aPolicy, change } from '../../../test/node-only/fake-cluster/index.ts';
 import { lastStepOf, skewOf, takeSnapshot } from './policy-metrics.ts';
 
 /** The revision that a pod runs, and since when. */
@@ -14,7 +14,7 @@ type Running = { readonly revision: string | null; readonly at: number };
 const runs = (revision: string | null, at: number): Running => ({ revision, at });
 
 const cases: readonly (readonly [
-  fleet: readonly Running[],
+  fake: readonly Running[],
   revisionCount: number,
   skewedSince: number | null,
   why: string,
@@ -37,11 +37,11 @@ const cases: readonly (readonly [
   [[], 0, null, 'there are no pods'],
 ];
 
-for (const [fleet, revisionCount, since, why] of cases)
+for (const [fake, revisionCount, since, why] of cases)
   test(`running revisions: ${why}`, () => {
     assert.deepEqual(
       skewOf(
-        fleet.map(({ revision, at }) => pod({ running: { revision, at, proof: 'Confirmed' } })),
+        fake.map(({ revision, at }) => pod({ running: { revision, at, proof: 'Confirmed' } })),
       ),
       {
         revisions: revisionCount,
@@ -59,11 +59,11 @@ test('running revisions: unmanaged pods and pods without a report are not counte
 });
 
 test('the last step of a rollout is the latest pod update, or the end of the current bake', () => {
-  const fleet = aFleet(2, aPolicy({}));
-  const { progress } = fleet.reconcile();
+  const fake = aCluster(2, aPolicy({}));
+  const { progress } = fake.reconcile();
   const now = 5_000_000;
-  change(fleet, 'pod-1', { running: { revision: 'r2', at: now - 3000, proof: 'Confirmed' } });
-  const situation = { ...fleet.situation(), now };
+  change(fake, 'pod-1', { running: { revision: 'r2', at: now - 3000, proof: 'Confirmed' } });
+  const situation = { ...fake.situation(), now };
   const rolling: Progress = {
     ...progress,
     candidate: 'r2',
@@ -76,21 +76,21 @@ test('the last step of a rollout is the latest pod update, or the end of the cur
 });
 
 test('between rollouts, the last step is the latest pod update, or null without pods', () => {
-  const fleet = aFleet(2, aPolicy({}));
-  const { progress } = fleet.reconcile();
-  change(fleet, 'pod-2', { running: { revision: 'r1', at: 4_000_000, proof: 'Confirmed' } });
+  const fake = aCluster(2, aPolicy({}));
+  const { progress } = fake.reconcile();
+  change(fake, 'pod-2', { running: { revision: 'r1', at: 4_000_000, proof: 'Confirmed' } });
   const resting: Progress = { ...progress, candidate: null, stableSince: 1000 };
-  assert.equal(lastStepOf({ ...fleet.situation(), now: 5_000_000 }, resting), 4_000_000);
-  assert.equal(lastStepOf({ ...fleet.situation(), pods: [] }, resting), null);
+  assert.equal(lastStepOf({ ...fake.situation(), now: 5_000_000 }, resting), 4_000_000);
+  assert.equal(lastStepOf({ ...fake.situation(), pods: [] }, resting), null);
 });
 
 test('a finding has a series, unless its change has failed', () => {
-  const fleet = aFleet(2, aPolicy({}));
-  const plan = fleet.reconcile();
+  const fake = aCluster(2, aPolicy({}));
+  const plan = fake.reconcile();
   const wave = { upTo: 1, pods: 1, openedAt: 1, approvedBy: null, finding: 'MoreErrors' } as const;
   const waves = [2000, 5000].map((passedAt) => ({ ...wave, passedAt }));
   const findingsAfter = (outcome: Progress['outcome']) =>
-    takeSnapshot(fleet.situation(), { ...plan, progress: { ...plan.progress, waves, outcome } }, {})
+    takeSnapshot(fake.situation(), { ...plan, progress: { ...plan.progress, waves, outcome } }, {})
       .findings;
   assert.deepEqual(findingsAfter('Succeeded'), { MoreErrors: 5000 });
   assert.deepEqual(findingsAfter('RolledBack'), {});

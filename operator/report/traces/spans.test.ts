@@ -6,8 +6,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TargetPod } from '../../../lib/model/situation.ts';
-import { aFleet, aPolicy, change, type Fleet } from '../../../test/node-only/fleet/index.ts';
-import { trace } from '../../../test/node-only/fleet/trace.ts';
+import {
+  aCluster,
+  aPolicy,
+  change,
+  type FakeCluster,
+} from '../../../test/node-only/fake-cluster/index.ts';
+import { trace } from '../../../test/node-only/fake-cluster/trace.ts';
 import type { Span } from './spans.ts';
 
 const refusing = (refusal: string) => ({
@@ -15,8 +20,8 @@ const refusing = (refusal: string) => ({
 });
 
 test('a rollout is one trace, with nested spans for waves and gates', () => {
-  const fleet = editedFleet();
-  const spans = trace(fleet, 60);
+  const fake = editedFleet();
+  const spans = trace(fake, 60);
   const wave = ['    AwaitingPods', '    Baking', '    gate smoke'];
   assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', ...wave, '  wave 2', ...wave]);
   assert.equal(new Set(spans.map(({ traceId }) => traceId)).size, 1);
@@ -29,17 +34,17 @@ test('a rollout is one trace, with nested spans for waves and gates', () => {
 });
 
 test('a refusal marks the wave as an error, and the rollback has its own span', () => {
-  const fleet = editedFleet();
-  const spans = trace(fleet, 60, refusing('unknown key "timeot"'));
+  const fake = editedFleet();
+  const spans = trace(fake, 60, refusing('unknown key "timeot"'));
   assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', '    AwaitingPods', '  rollback']);
   assert.match(spans.find(({ name }) => name === 'wave 1')?.error ?? '', /unknown key "timeot"/);
   assert.equal(spans.at(-1)?.fields['fleetreload.outcome'], 'RolledBack');
 });
 
 test('each stage of a wave, such as a freeze, has its own span', () => {
-  const fleet = editedFleet();
-  const spans = trace(fleet, 60, {
-    happen: (second) => void (fleet.freeze = second > 2 && second < 22 ? 'incident 7' : null),
+  const fake = editedFleet();
+  const spans = trace(fake, 60, {
+    happen: (second) => void (fake.freeze = second > 2 && second < 22 ? 'incident 7' : null),
   });
   const hold = spans.find(({ name }) => name === 'Frozen');
   assert.deepEqual(
@@ -50,25 +55,25 @@ test('each stage of a wave, such as a freeze, has its own span', () => {
 });
 
 test('a fleet at rest has no spans', () => {
-  const fleet = editedFleet();
-  trace(fleet, 60);
-  assert.deepEqual(trace(fleet, 60), []);
+  const fake = editedFleet();
+  trace(fake, 60);
+  assert.deepEqual(trace(fake, 60), []);
 });
 
 /** A fleet on r1 whose sources have just changed to r2. */
-function editedFleet(): Fleet {
+function editedFleet(): FakeCluster {
   const wave = { bakeMs: 1_000, approval: false, spread: null };
   const waves = [
     { ...wave, upTo: 1 },
     { ...wave, upTo: '100%' },
   ] as const;
-  const fleet = aFleet(4, aPolicy({ waves, gates: [{ kind: 'job', name: 'smoke' }] as never }));
-  fleet.reconcile();
-  for (const { name } of fleet.scriptedPods.values())
-    change(fleet, name, { running: { revision: 'r1', at: fleet.now, proof: 'Booted' } });
-  fleet.reconcile();
-  fleet.source = { kind: 'present', revision: 'r2' };
-  return fleet;
+  const fake = aCluster(4, aPolicy({ waves, gates: [{ kind: 'job', name: 'smoke' }] as never }));
+  fake.reconcile();
+  for (const { name } of fake.scriptedPods.values())
+    change(fake, name, { running: { revision: 'r1', at: fake.now, proof: 'Booted' } });
+  fake.reconcile();
+  fake.source = { kind: 'present', revision: 'r2' };
+  return fake;
 }
 
 function tree(

@@ -6,7 +6,14 @@ import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import { toPlannerPolicy } from '../../../lib/policy/planned-policy.ts';
 import { compareWithStable } from '../../../lib/preflight/content-faults.ts';
-import { aFleet, apply, askedPods, change, type Fleet, measureGates } from '../fleet/index.ts';
+import {
+  aCluster,
+  apply,
+  askedPods,
+  change,
+  type FakeCluster,
+  measureGates,
+} from '../fake-cluster/index.ts';
 
 /** What the edit does to a pod that has run it for `afterMinutes`. */
 type Harm = {
@@ -49,43 +56,43 @@ export function play({ before, after, harm }: Edit, settings = '', pods = PODS):
   const gates = policy.gates.filter(
     ({ kind }) => kind !== 'errors' || harm?.kind === 'fails requests',
   );
-  const fleet = aFleet(pods, { ...policy, gates });
-  fleet.source = { kind: 'present', revision: 'good' };
-  runFor(fleet, 1, null);
+  const fake = aCluster(pods, { ...policy, gates });
+  fake.source = { kind: 'present', revision: 'good' };
+  runFor(fake, 1, null);
 
   const held = compareWithStable([sourceOf(before)], [sourceOf(after)], spec.preflight);
-  if (held !== null) fleet.source = { kind: 'held', reason: 'PreflightFailed', message: held };
-  else if (before !== after) fleet.source = { kind: 'present', revision: 'edit' };
-  const had = runFor(fleet, 24, harm);
+  if (held !== null) fake.source = { kind: 'held', reason: 'PreflightFailed', message: held };
+  else if (before !== after) fake.source = { kind: 'present', revision: 'edit' };
+  const had = runFor(fake, 24, harm);
   return {
     had,
     isStopped: harm !== null && had < pods,
-    message: sayReasons(fleet.progress?.reasons ?? []),
+    message: sayReasons(fake.progress?.reasons ?? []),
   };
 }
 
 /** Simulates `hours` hours, and returns how many pods got the edit. */
-function runFor(fleet: Fleet, hours: number, harm: Harm | null): number {
+function runFor(fake: FakeCluster, hours: number, harm: Harm | null): number {
   const had = new Set<string>();
-  for (const end = fleet.now + hours * 3_600_000; fleet.now < end; fleet.now += STEP_MS) {
-    fleet.reconcile();
-    for (const pod of askedPods(fleet)) apply(fleet, pod);
+  for (const end = fake.now + hours * 3_600_000; fake.now < end; fake.now += STEP_MS) {
+    fake.reconcile();
+    for (const pod of askedPods(fake)) apply(fake, pod);
     const isHarmed = (pod?: TargetPod) =>
-      pod !== undefined && harm !== null && suffers(pod, harm, fleet.now);
-    for (const pod of fleet.scriptedPods.values()) {
+      pod !== undefined && harm !== null && suffers(pod, harm, fake.now);
+    for (const pod of fake.scriptedPods.values()) {
       if (pod.running?.revision === 'edit') had.add(pod.name);
       const isDown = harm?.kind === 'crashes' && isHarmed(pod);
       if (isDown && pod.ready)
-        change(fleet, pod.name, { ready: false, unreadySince: fleet.now, endedAt: [fleet.now] });
+        change(fake, pod.name, { ready: false, unreadySince: fake.now, endedAt: [fake.now] });
       if (!isDown && !pod.ready)
-        change(fleet, pod.name, {
+        change(fake, pod.name, {
           ready: true,
           unreadySince: null,
-          startedAt: [...pod.startedAt, fleet.now],
+          startedAt: [...pod.startedAt, fake.now],
           endedAt: [],
         });
     }
-    measureGates(fleet, (uid) => isHarmed(fleet.scriptedPods.get(uid)), harm?.measured ?? 1);
+    measureGates(fake, (uid) => isHarmed(fake.scriptedPods.get(uid)), harm?.measured ?? 1);
   }
   return had.size;
 }

@@ -16,7 +16,7 @@ import {
   makeOnlyPod,
   request,
   type Tenant,
-} from '../fleet/many-namespaces.ts';
+} from '../fake-cluster/many-namespaces.ts';
 
 const wave = (upTo: 1 | '50%' | '100%', seconds: number, approval = false) => {
   return { upTo, bakeMs: 1_000 * seconds, approval, spread: null };

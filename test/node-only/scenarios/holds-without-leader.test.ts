@@ -14,7 +14,7 @@ import type { Progress } from '../../../lib/model/situation.ts';
 import { buildStatus } from '../../../lib/policy/policy-status.ts';
 import type { PodManifest } from '../../../lib/workloads/pod-spec.ts';
 import { createPinning } from '../../../operator/webhook/pinning.ts';
-import { aFleet, apply, askedPods, type Fleet } from '../fleet/index.ts';
+import { aCluster, apply, askedPods, type FakeCluster } from '../fake-cluster/index.ts';
 
 const REVISIONS = ['r1', 'r2'].map((name) => ({
   name,
@@ -47,31 +47,31 @@ for (const { code } of listReasons()) {
   });
 }
 
-type Change = (fleet: Fleet) => void;
+type Change = (fake: FakeCluster) => void;
 
 const HOLDS: Readonly<Record<string, Change>> = {
-  'spec.paused': (fleet) => {
-    fleet.policy = { ...fleet.policy, paused: true };
+  'spec.paused': (fake) => {
+    fake.policy = { ...fake.policy, paused: true };
   },
-  'kubectl reload pause': (fleet) => fleet.say({ pause: { by: 'alice', reason: 'errors' } }),
-  'a freeze': (fleet) => {
-    fleet.freeze = 'audit';
+  'kubectl reload pause': (fake) => fake.say({ pause: { by: 'alice', reason: 'errors' } }),
+  'a freeze': (fake) => {
+    fake.freeze = 'audit';
   },
-  'a closed window': (fleet) => {
-    fleet.window = { open: false, changesAt: fleet.now + 1e7 };
+  'a closed window': (fake) => {
+    fake.window = { open: false, changesAt: fake.now + 1e7 };
   },
-  'an invalid window': (fleet) => {
-    fleet.window = { open: false, changesAt: null, mistake: 'no such zone' };
+  'an invalid window': (fake) => {
+    fake.window = { open: false, changesAt: null, mistake: 'no such zone' };
   },
-  'an approval': (fleet) => {
-    const waves = fleet.policy.waves.map((it, i) => ({ ...it, approval: i > 0 }));
-    fleet.policy = { ...fleet.policy, waves };
+  'an approval': (fake) => {
+    const waves = fake.policy.waves.map((it, i) => ({ ...it, approval: i > 0 }));
+    fake.policy = { ...fake.policy, waves };
   },
 };
 
 /** The message shows this hold first, and it does not keep an edit out by itself. */
-const loseCopies: Change = (fleet) => {
-  fleet.source = { kind: 'held', reason: 'RevisionNotKept', message: 'exceeded quota' };
+const loseCopies: Change = (fake) => {
+  fake.source = { kind: 'held', reason: 'RevisionNotKept', message: 'exceeded quota' };
 };
 
 for (const [name, hold] of Object.entries(HOLDS)) {
@@ -103,21 +103,21 @@ for (const [stored, expected, what] of [
 
 /** r1 is stable, and the canary has r2. Then the changes happen. */
 function planCanary(...changes: readonly Change[]): Progress {
-  const fleet = aFleet(4);
+  const fake = aCluster(4);
   const run = (seconds: number) => {
     for (let i = 0; i < seconds; i++) {
-      fleet.reconcile();
-      for (const pod of askedPods(fleet)) apply(fleet, pod);
-      fleet.now += 1_000;
+      fake.reconcile();
+      for (const pod of askedPods(fake)) apply(fake, pod);
+      fake.now += 1_000;
     }
   };
   run(10);
-  fleet.source = { kind: 'present', revision: 'r2' };
-  fleet.noteEdit();
+  fake.source = { kind: 'present', revision: 'r2' };
+  fake.noteEdit();
   run(8);
-  for (const change of changes) change(fleet);
+  for (const change of changes) change(fake);
   run(100);
-  return fleet.progress ?? assert.fail();
+  return fake.progress ?? assert.fail();
 }
 
 function toStatus(progress: Progress): ReloadPolicyStatus {

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aFleet, aPolicy, apply, askedPods } from '../fleet/index.ts';
+import { aCluster, aPolicy, apply, askedPods } from '../fake-cluster/index.ts';
 
 // This is not a .txt scenario, because the output for 600 pods would be too long to read.
 const policy = aPolicy({
@@ -23,25 +23,25 @@ for (const [asked, kind, why] of [
   [300, 'pass', 'all of them'],
 ] as const) {
   test(`of a wave of 300, ${asked} are asked for their health: ${why}`, () => {
-    const fleet = aFleet(600, policy);
-    fleet.reconcile();
-    fleet.source = { kind: 'present', revision: 'r2' };
-    fleet.reconcile();
-    for (const pod of askedPods(fleet)) apply(fleet, pod);
-    const { measure, progress } = fleet.reconcile();
+    const fake = aCluster(600, policy);
+    fake.reconcile();
+    fake.source = { kind: 'present', revision: 'r2' };
+    fake.reconcile();
+    for (const pod of askedPods(fake)) apply(fake, pod);
+    const { measure, progress } = fake.reconcile();
     assert.ok(measure);
     const answers = {
       kind: 'answers',
-      at: fleet.now,
+      at: fake.now,
       asked: measure.canary.slice(0, asked),
       wrong: [],
     } as const;
-    fleet.measured = {
+    fake.measured = {
       rollout: 1,
       wave: 0,
       since: progress.bakeStartedAt ?? 0,
       measurements: new Map([['health', [answers]]]),
     };
-    assert.equal(fleet.reconcile().gates[0]?.kind, kind);
+    assert.equal(fake.reconcile().gates[0]?.kind, kind);
   });
 }

@@ -8,10 +8,10 @@ import { liveRevision } from '../../../operator/plan/state/index.ts';
 import {
   addSecondWorkload,
   aPolicy,
-  createRestartingFleet,
-  type Fleet,
+  createRestartingCluster,
+  type FakeCluster,
   WRITES,
-} from '../fleet/index.ts';
+} from '../fake-cluster/index.ts';
 import { measurementOf, policyOf, requestOf } from './settings.ts';
 
 // Each file in releases/ is a scenario for the real planner and a simulated workload controller.
@@ -29,21 +29,21 @@ for (const file of readdirSync(here)) {
 
 /** Plays the actions of a script, and returns the script with their actual output. */
 async function retell(script: string): Promise<string> {
-  let fleet = createRestartingFleet(0);
-  let api: Fleet | undefined;
+  let fake = createRestartingCluster(0);
+  let api: FakeCluster | undefined;
   const transcript: string[] = [];
   for (const line of script.split('\n').filter((it) => !it.startsWith('  '))) {
     transcript.push(line);
     const [mark, action, ...args] = line.split(' ');
     if (mark !== '>') continue;
     if (action === 'Deployment' || action === 'StatefulSet')
-      fleet = await createFleet(action, args);
-    else if (action === 'beside') api = await createApi(fleet, args);
-    else if (action === 'login' && api) requireLogin(fleet, api, args[0]);
-    else if (action === 'run') transcript.push(...(await run(fleet, Number(args[0]), api)));
+      fake = await createTestApp(action, args);
+    else if (action === 'beside') api = await createApi(fake, args);
+    else if (action === 'login' && api) requireLogin(fake, api, args[0]);
+    else if (action === 'run') transcript.push(...(await run(fake, Number(args[0]), api)));
     else if (action === 'api' && api)
       transcript.push(...((await perform(api, args[0] ?? '', args.slice(1))) ?? []));
-    else transcript.push(...((await perform(fleet, action ?? '', args)) ?? []));
+    else transcript.push(...((await perform(fake, action ?? '', args)) ?? []));
   }
   return transcript.join('\n');
 }
@@ -52,12 +52,12 @@ async function retell(script: string): Promise<string> {
  * Such as `Deployment 4 reloads surge=0 unavailable=1`. Without settings, the strategy is
  * Kubernetes' default.
  */
-async function createFleet(
+async function createTestApp(
   kind: 'Deployment' | 'StatefulSet',
   [replicas = '', ...settings]: readonly string[],
-): Promise<Fleet> {
+): Promise<FakeCluster> {
   const wanted = Number(replicas);
-  const fleet = createRestartingFleet(
+  const fake = createRestartingCluster(
     wanted,
     'good 1',
     kind,
@@ -68,27 +68,27 @@ async function createFleet(
     surge: Number(given.get('surge') ?? Math.ceil(wanted / 4)),
     unavailable: Number(given.get('unavailable') ?? Math.floor(wanted / 4)),
   };
-  if (kind === 'Deployment') fleet.workload = { ...fleet.workload, ...strategy };
+  if (kind === 'Deployment') fake.workload = { ...fake.workload, ...strategy };
   if (given.has('Recreate'))
-    fleet.workload = { ...fleet.workload, surge: 0, unavailable: wanted, ownPace: 'Recreate' };
-  if (given.has('can-run-twice')) fleet.workload = { ...fleet.workload, canRunTwice: true };
-  if (given.has('Flagger')) fleet.workload = { ...fleet.workload, ownPace: 'Driven' };
-  fleet.hasRestartOn = fleet.onlyReloads = given.has('reloads');
-  if (kind === 'StatefulSet') fleet.workload = { ...fleet.workload, ...statefulSetFields(given) };
-  if (given.has('secret') || given.has('password')) fleet.secret = 'first';
-  fleet.isSecretRenewed = !given.has('password');
-  fleet.isGenerated = given.has('label');
-  if (given.has('holds-state')) fleet.harm = kind === 'StatefulSet' ? kind : 'HoldsState';
+    fake.workload = { ...fake.workload, surge: 0, unavailable: wanted, ownPace: 'Recreate' };
+  if (given.has('can-run-twice')) fake.workload = { ...fake.workload, canRunTwice: true };
+  if (given.has('Flagger')) fake.workload = { ...fake.workload, ownPace: 'Driven' };
+  fake.hasRestartOn = fake.onlyReloads = given.has('reloads');
+  if (kind === 'StatefulSet') fake.workload = { ...fake.workload, ...statefulSetFields(given) };
+  if (given.has('secret') || given.has('password')) fake.secret = 'first';
+  fake.isSecretRenewed = !given.has('password');
+  fake.isGenerated = given.has('label');
+  if (given.has('holds-state')) fake.harm = kind === 'StatefulSet' ? kind : 'HoldsState';
   if (given.has('fits'))
-    fleet.policy = { ...fleet.policy, releaseBudgetMs: Number(given.get('fits')) * 1000 };
-  fleet.app.failedStarts = Number(given.get('exits') ?? 0);
-  fleet.app.startsInMs = Number(given.get('start') ?? 2) * 1000;
-  fleet.reconcile();
-  await fleet.runs(10);
-  return fleet;
+    fake.policy = { ...fake.policy, releaseBudgetMs: Number(given.get('fits')) * 1000 };
+  fake.app.failedStarts = Number(given.get('exits') ?? 0);
+  fake.app.startsInMs = Number(given.get('start') ?? 2) * 1000;
+  fake.reconcile();
+  await fake.runs(10);
+  return fake;
 }
 
-function statefulSetFields(given: ReadonlyMap<string, string>): Partial<Fleet['workload']> {
+function statefulSetFields(given: ReadonlyMap<string, string>): Partial<FakeCluster['workload']> {
   const firstOrdinal = Number(given.get('ordinals') ?? 0);
   const partition = firstOrdinal + Number(given.get('partition'));
   const keepsPods = { currentRevision: 'v1', updateRevision: null, partition };
@@ -101,7 +101,10 @@ function statefulSetFields(given: ReadonlyMap<string, string>): Partial<Fleet['w
 }
 
 /** Such as `beside Deployment 3 own-policy`. */
-async function createApi(web: Fleet, [kind, replicas, setting]: readonly string[]): Promise<Fleet> {
+async function createApi(
+  web: FakeCluster,
+  [kind, replicas, setting]: readonly string[],
+): Promise<FakeCluster> {
   assert.ok(kind === 'Deployment' || kind === 'StatefulSet');
   const api = addSecondWorkload(
     web,
@@ -114,276 +117,272 @@ async function createApi(web: Fleet, [kind, replicas, setting]: readonly string[
 }
 
 /** The pods of `web` need a Ready pod of `api` with the same config, as with a shared password. */
-function requireLogin(web: Fleet, api: Fleet, otherwise: string | undefined): void {
+function requireLogin(web: FakeCluster, api: FakeCluster, otherwise: string | undefined): void {
   const canLogIn = (text: string) => api.serving.some((pod) => api.textOf(pod) === text);
   if (otherwise === 'or-crash') web.app.fits = canLogIn;
   else web.app.passesProbe = canLogIn;
 }
 
 async function perform(
-  fleet: Fleet,
+  fake: FakeCluster,
   action: string,
   args: readonly string[],
 ): Promise<readonly string[] | undefined> {
   const rest = args.join(' ');
   switch (action) {
     case 'quiet':
-      await run(fleet, Number(rest));
+      await run(fake, Number(rest));
       return;
     case 'end':
-      return (await run(fleet, Number(rest))).slice(-1);
+      return (await run(fake, Number(rest))).slice(-1);
     case 'gone': {
-      const began = fleet.now;
-      const isGone = () => fleet.pods.every((pod) => pod.templateHash !== rest || pod.terminating);
-      assert.ok(await fleet.runs(900, isGone), `${rest} still has pods: ${fleet.message}`);
-      return [`  ${(fleet.now - began) / 1000}s: ${describePods(fleet)}`];
+      const began = fake.now;
+      const isGone = () => fake.pods.every((pod) => pod.templateHash !== rest || pod.terminating);
+      assert.ok(await fake.runs(900, isGone), `${rest} still has pods: ${fake.message}`);
+      return [`  ${(fake.now - began) / 1000}s: ${describePods(fake)}`];
     }
     case 'preflight':
-      fleet.source = { kind: 'held', reason: 'PreflightFailed', message: 'a key is missing' };
+      fake.source = { kind: 'held', reason: 'PreflightFailed', message: 'a key is missing' };
       return;
     case 'urgent':
-      assert.ok(fleet.source.kind === 'present');
-      fleet.source = { ...fleet.source, urgentMarks: [rest] };
+      assert.ok(fake.source.kind === 'present');
+      fake.source = { ...fake.source, urgentMarks: [rest] };
       return;
     case 'restart-on-stable':
-      fleet.workload = {
-        ...fleet.workload,
-        restartsOnStable: templateName(fleet.workload.owner, rest),
+      fake.workload = {
+        ...fake.workload,
+        restartsOnStable: templateName(fake.workload.owner, rest),
       };
       return;
     case 'live-secret':
-      fleet.liveSecretWrittenAt = fleet.now;
+      fake.liveSecretWrittenAt = fake.now;
       return;
     case 'inline':
-      fleet.templates = fleet.templates.map((it) =>
-        it === fleet.templates.at(-1) ? { ...it, inlineConfig: rest } : it,
+      fake.templates = fake.templates.map((it) =>
+        it === fake.templates.at(-1) ? { ...it, inlineConfig: rest } : it,
       );
       return;
     case 'stuck':
-      for (const { uid } of fleet.serving.slice(0, Number(rest))) fleet.app.stuck.add(uid);
+      for (const { uid } of fake.serving.slice(0, Number(rest))) fake.app.stuck.add(uid);
       return;
     case 'message':
-      return [`  ${describeMessage(fleet)}`];
+      return [`  ${describeMessage(fake)}`];
     case 'pods':
-      return [`  ${describePods(fleet)}`];
+      return [`  ${describePods(fake)}`];
     case 'ages':
-      return [`  oldest first: ${fleet.pods.map(({ name }) => name).join(', ')}`];
+      return [`  oldest first: ${fake.pods.map(({ name }) => name).join(', ')}`];
     case 'started':
-      return [`  ${fleet.controller.made} pods were made in all`];
+      return [`  ${fake.controller.made} pods were made in all`];
     case 'policy':
-      fleet.policy = policyOf(args, fleet.policy);
+      fake.policy = policyOf(args, fake.policy);
       return;
     case 'config':
-      fleet.text = rest;
+      fake.text = rest;
       return;
     case 'template':
-      fleet.release(rest);
+      fake.release(rest);
       return;
     case 'history': {
       // `history 1`: Kubernetes deletes the ReplicaSets without pods, except the newest one.
-      const empty = fleet.templates.filter(({ size }) => size === 0);
+      const empty = fake.templates.filter(({ size }) => size === 0);
       const deleted = empty.slice(0, empty.length - Number(rest));
-      fleet.templates = fleet.templates.filter((it) => !deleted.includes(it));
+      fake.templates = fake.templates.filter((it) => !deleted.includes(it));
       return;
     }
     case 'gate': {
       // `gate fails` or `gate waits`, in the present bake.
-      assert.ok(fleet.progress?.bakeStartedAt);
-      const { rollout, wave, bakeStartedAt: since } = fleet.progress;
-      const failed = { kind: 'job', at: fleet.now, state: 'failed', words: 'no orders' } as const;
-      fleet.policy = { ...fleet.policy, gates: [{ kind: 'job', name: 'smoke' }] };
+      assert.ok(fake.progress?.bakeStartedAt);
+      const { rollout, wave, bakeStartedAt: since } = fake.progress;
+      const failed = { kind: 'job', at: fake.now, state: 'failed', words: 'no orders' } as const;
+      fake.policy = { ...fake.policy, gates: [{ kind: 'job', name: 'smoke' }] };
       if (rest === 'waits') return;
-      fleet.measured = { rollout, wave, since, measurements: new Map([['smoke', [failed]]]) };
+      fake.measured = { rollout, wave, since, measurements: new Map([['smoke', [failed]]]) };
       return;
     }
     case 'worse': {
       // The gate `errors` finds the pods far worse than before, in the present bake or after a
       // rollback.
-      fleet.policy = {
-        ...fleet.policy,
+      fake.policy = {
+        ...fake.policy,
         gates: [{ kind: 'errors', name: 'errors', dryRun: false }],
       };
-      fleet.reconcile();
-      const { rollout, wave, since } = fleet.last?.measure ?? assert.fail('nothing is measured');
-      const found = measurementOf(rest === 'no more' ? 'alike' : 'worse', ['all fail'], fleet.now);
-      fleet.measured = { rollout, wave, since, measurements: new Map([['errors', [found]]]) };
+      fake.reconcile();
+      const { rollout, wave, since } = fake.last?.measure ?? assert.fail('nothing is measured');
+      const found = measurementOf(rest === 'no more' ? 'alike' : 'worse', ['all fail'], fake.now);
+      fake.measured = { rollout, wave, since, measurements: new Map([['errors', [found]]]) };
       return;
     }
     case 'start':
-      fleet.app.startsInMs = Number(rest) * 1000;
+      fake.app.startsInMs = Number(rest) * 1000;
       return;
     case 'scale':
-      fleet.workload = { ...fleet.workload, wanted: Number(rest) };
+      fake.workload = { ...fake.workload, wanted: Number(rest) };
       return;
     case 'pause':
-      fleet.workload = { ...fleet.workload, isPaused: true };
+      fake.workload = { ...fake.workload, isPaused: true };
       return;
     case 'resume': {
-      const { isPaused: _, ...resumed } = fleet.workload;
-      fleet.workload = resumed;
+      const { isPaused: _, ...resumed } = fake.workload;
+      fake.workload = resumed;
       return;
     }
     case 'nodes':
-      fleet.cluster.node = rest !== 'full';
+      fake.cluster.node = rest !== 'full';
       return;
     case 'places':
-      fleet.cluster.places = Number(rest);
+      fake.cluster.places = Number(rest);
       return;
     case 'unavailable':
-      fleet.workload = { ...fleet.workload, unavailable: Number(rest) };
+      fake.workload = { ...fake.workload, unavailable: Number(rest) };
       return;
     case 'quota':
-      fleet.cluster.maxPods = Number(rest);
+      fake.cluster.maxPods = Number(rest);
       return;
     case 'refuse':
-      fleet.cluster.refused = WRITES.filter((write) => args.includes(write));
+      fake.cluster.refused = WRITES.filter((write) => args.includes(write));
       return;
     case 'budget':
-      fleet.cluster.minAvailable = Number(rest);
+      fake.cluster.minAvailable = Number(rest);
       return;
     case 'clocks':
       // `clocks -30`: the clocks of the nodes and of the API server are 30 s behind the operator's.
-      fleet.cluster.nodesAheadMs = fleet.cluster.serverAheadMs = Number(rest) * 1000;
+      fake.cluster.nodesAheadMs = fake.cluster.serverAheadMs = Number(rest) * 1000;
       return;
     case 'days':
-      fleet.now += Number(rest) * 86_400_000;
+      fake.now += Number(rest) * 86_400_000;
       return;
     case 'crash':
       // Pods with that config begin to crash, as if its password had been revoked.
-      fleet.app.fits = (text) => text !== rest;
+      fake.app.fits = (text) => text !== rest;
       return;
     case 'crash-once': {
       // The oldest pod with that config exits, and is Ready again at once.
-      const pod = fleet.serving.find((it) => fleet.textOf(it) === rest) ?? assert.fail('no pod');
-      const starts = [pod.begunAt ?? 0, fleet.now];
+      const pod = fake.serving.find((it) => fake.textOf(it) === rest) ?? assert.fail('no pod');
+      const starts = [pod.begunAt ?? 0, fake.now];
       const container = { name: 'app', ready: true, id: pod.uid, starts, endedAt: null };
-      fleet.change(pod.uid, { containers: [container], readySince: fleet.now });
+      fake.change(pod.uid, { containers: [container], readySince: fake.now });
       return;
     }
     case 'abort':
-      fleet.say({ abort: { by: 'alice', reason: null } });
+      fake.say({ abort: { by: 'alice', reason: null } });
       return;
     case 'secret':
       // A machine renews the Secret. Pods that start with `rubbish` crash.
-      fleet.secret = rest;
-      fleet.app.fits = (_, secret) => secret !== 'rubbish';
+      fake.secret = rest;
+      fake.app.fits = (_, secret) => secret !== 'rubbish';
       return;
     case 'dead':
       // The database no longer accepts that password, and pods that have it crash.
-      fleet.app.fits = (_, secret) => secret !== rest;
+      fake.app.fits = (_, secret) => secret !== rest;
       return;
     case 'password':
-      fleet.secret = rest;
+      fake.secret = rest;
       return;
     case 'passwords': {
-      const passwords = fleet.serving.map(({ uid }) => fleet.startedWith.get(uid) ?? '');
+      const passwords = fake.serving.map(({ uid }) => fake.startedWith.get(uid) ?? '');
       return [`  the pods that serve have: ${passwords.toSorted().join(', ')}`];
     }
     case 'denials':
-      return [`  the change of Secrets is: ${fleet.last?.measure?.secretChange ?? 'none'}`];
+      return [`  the change of Secrets is: ${fake.last?.measure?.secretChange ?? 'none'}`];
     case 'webhook':
       // The operator knows if the webhook is `down` or `blocked`. It has not noticed `away`.
-      fleet.cluster.webhook = ['away', 'down', 'blocked'].includes(rest)
-        ? 'unreachable'
-        : 'answers';
-      fleet.isWebhookAway = rest === 'down' || rest === 'blocked';
-      fleet.blockedWebhookPort = rest === 'blocked' ? 9443 : undefined;
+      fake.cluster.webhook = ['away', 'down', 'blocked'].includes(rest) ? 'unreachable' : 'answers';
+      fake.isWebhookAway = rest === 'down' || rest === 'blocked';
+      fake.blockedWebhookPort = rest === 'blocked' ? 9443 : undefined;
       return;
     case 'off':
-      fleet.sourceBeforeOff = liveRevision(fleet.situation().source) ?? undefined;
+      fake.sourceBeforeOff = liveRevision(fake.situation().source) ?? undefined;
       // A reconcile that cannot write changes nothing.
-      Object.assign(fleet.cluster, { webhook: 'unreachable', refused: WRITES });
-      fleet.templates = fleet.templates.map((it) => {
+      Object.assign(fake.cluster, { webhook: 'unreachable', refused: WRITES });
+      fake.templates = fake.templates.map((it) => {
         const { bound: _, ...unbounded } = it;
         return unbounded;
       });
       return;
     case 'on':
-      Object.assign(fleet.cluster, { webhook: 'answers', refused: [] });
-      fleet.wasOff = true;
+      Object.assign(fake.cluster, { webhook: 'answers', refused: [] });
+      fake.wasOff = true;
       // The operator records this plan, and does not act on it.
-      fleet.reconcile(true);
-      fleet.wasOff = false;
+      fake.reconcile(true);
+      fake.wasOff = false;
       return;
     case 'database':
       // Apps crash while it is away.
-      Object.assign(fleet.app, { dependency: rest !== 'away', endsAlone: true });
+      Object.assign(fake.app, { dependency: rest !== 'away', endsAlone: true });
       return;
     case 'exits':
-      fleet.app.newPodsExit = rest === 'begin';
+      fake.app.newPodsExit = rest === 'begin';
       return;
     case 'neighbour': {
-      const { readySince: _, ...pod } = fleet.pods[0] ?? assert.fail('there is no pod');
+      const { readySince: _, ...pod } = fake.pods[0] ?? assert.fail('there is no pod');
       const readiness =
-        rest === 'away'
-          ? { unreadySince: fleet.now }
-          : { unreadySince: null, readySince: fleet.now };
-      fleet.listNeighbours = () => [{ ...pod, owner: null, ...readiness }];
+        rest === 'away' ? { unreadySince: fake.now } : { unreadySince: null, readySince: fake.now };
+      fake.listNeighbours = () => [{ ...pod, owner: null, ...readiness }];
       return;
     }
     case 'status-lost':
-      fleet.bootable = fleet.progress?.stable ?? null;
-      fleet.progress = null;
+      fake.bootable = fake.progress?.stable ?? null;
+      fake.progress = null;
       return;
     case 'pin':
-      fleet.isPinning = true;
+      fake.isPinning = true;
       return;
     case 'cold-start':
-      fleet.pods = [];
+      fake.pods = [];
       return;
     case 'poison':
-      fleet.app.poison = rest;
+      fake.app.poison = rest;
       return;
     case 'needs':
       // `needs web-1 2`: the pod is not Ready unless its config has a 2.
-      fleet.app.needs.set(args[0] ?? '', args[1] ?? '');
+      fake.app.needs.set(args[0] ?? '', args[1] ?? '');
       return;
     case 'drain':
-      fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', {
+      fake.change(fake.pods.find((pod) => fake.textOf(pod) === rest)?.uid ?? '', {
         terminating: true,
       });
       return;
     case 'lose': {
       // `lose good 2`: the node of a pod with that config dies.
-      const lost = fleet.pods.find((pod) => fleet.textOf(pod) === rest && !pod.lostAt);
-      fleet.pods = fleet.pods.map((pod) =>
-        pod === lost ? asLost({ ...pod, node: 'n2' }, fleet.now) : pod,
+      const lost = fake.pods.find((pod) => fake.textOf(pod) === rest && !pod.lostAt);
+      fake.pods = fake.pods.map((pod) =>
+        pod === lost ? asLost({ ...pod, node: 'n2' }, fake.now) : pod,
       );
       return;
     }
     case 'evict':
-      fleet.change(fleet.pods.find((pod) => fleet.textOf(pod) === rest)?.uid ?? '', {
+      fake.change(fake.pods.find((pod) => fake.textOf(pod) === rest)?.uid ?? '', {
         terminating: true,
         phase: 'ended',
         isEvicted: true,
       });
       // Kubernetes keeps an evicted pod until its garbage collector runs.
-      for (const { uid, isEvicted } of fleet.pods) if (isEvicted) fleet.cluster.lingering.add(uid);
+      for (const { uid, isEvicted } of fake.pods) if (isEvicted) fake.cluster.lingering.add(uid);
       return;
     case 'freeze':
-      fleet.freeze = rest || null;
+      fake.freeze = rest || null;
       return;
     case 'approve':
-      fleet.say({ approve: { by: 'alice', reason: null, wave: Number(rest) } });
+      fake.say({ approve: { by: 'alice', reason: null, wave: Number(rest) } });
       return;
     case 'promote':
-      fleet.say({ promote: { by: 'alice', reason: null, wave: Number(rest) || null } });
+      fake.say({ promote: { by: 'alice', reason: null, wave: Number(rest) || null } });
       return;
     case 'reconcile':
-      fleet.reconcile();
+      fake.reconcile();
       return;
     case 'leader':
-      fleet.takeOver();
+      fake.takeOver();
       return;
     case 'undo': {
       // `undo good 1`: kubectl reload undo, to the revision with that config.
-      const revision = [...fleet.contents.values()].find(({ text }) => text === rest)?.name ?? '';
+      const revision = [...fake.contents.values()].find(({ text }) => text === rest)?.name ?? '';
       const requestFields = { by: 'alice', reason: 'it is wrong', reload: 'undo' };
-      fleet.requests = [{ ...requestFields, kind: 'goTo', revision, rollout: null, missing: null }];
+      fake.requests = [{ ...requestFields, kind: 'goTo', revision, rollout: null, missing: null }];
       return;
     }
     case 'request':
-      fleet.requests = [requestOf(args)];
+      fake.requests = [requestOf(args)];
       return;
     default:
       throw new Error(`unknown line: ${action}`);
@@ -391,29 +390,33 @@ async function perform(
 }
 
 /** Lets time pass, and returns a line for each second in which the state changed. */
-async function run(fleet: Fleet, seconds: number, api?: Fleet): Promise<readonly string[]> {
+async function run(
+  fake: FakeCluster,
+  seconds: number,
+  api?: FakeCluster,
+): Promise<readonly string[]> {
   const lines: string[] = [];
   let last = '';
-  const began = fleet.now;
-  fleet.check = () => {
-    const describeApi = api?.progress === fleet.progress ? describePods : describeState;
-    const state = describeState(fleet) + (api ? ` | ${describeApi(api)}` : '');
-    if (state !== last) lines.push(`  ${(fleet.now - began) / 1000}s ${state}`);
+  const began = fake.now;
+  fake.check = () => {
+    const describeApi = api?.progress === fake.progress ? describePods : describeState;
+    const state = describeState(fake) + (api ? ` | ${describeApi(api)}` : '');
+    if (state !== last) lines.push(`  ${(fake.now - began) / 1000}s ${state}`);
     last = state;
   };
-  await fleet.runs(seconds);
+  await fake.runs(seconds);
   return lines;
 }
 
-function describeState(fleet: Fleet): string {
-  const { progress } = fleet;
+function describeState(fake: FakeCluster): string {
+  const { progress } = fake;
   const outcome =
     progress?.candidate === null && progress.outcome !== null ? `, ${progress.outcome}` : '';
-  return `${progress?.phase} (${codeOf(progress?.reasons ?? [])}${outcome}): ${describePods(fleet)}`;
+  return `${progress?.phase} (${codeOf(progress?.reasons ?? [])}${outcome}): ${describePods(fake)}`;
 }
 
 /** The status message, with each revision's name replaced by its config text. */
-function describeMessage({ contents, message }: Fleet): string {
+function describeMessage({ contents, message }: FakeCluster): string {
   return [...contents.values()].reduce(
     (result, { name, text }) => result.replaceAll(name, `"${text}"`),
     message,
@@ -421,9 +424,9 @@ function describeMessage({ contents, message }: Fleet): string {
 }
 
 /** Such as `3 × v1 + good 1`: the count, template and config. Unready pods are in brackets. */
-function describePods(fleet: Fleet): string {
-  const names = fleet.pods.flatMap((pod) => {
-    const name = `${pod.templateHash} + ${fleet.textOf(pod)}`;
+function describePods(fake: FakeCluster): string {
+  const names = fake.pods.flatMap((pod) => {
+    const name = `${pod.templateHash} + ${fake.textOf(pod)}`;
     return pod.terminating ? [] : pod.readySince === undefined ? `[${name}]` : name;
   });
   const counted = [...Map.groupBy(names.toSorted(), (name) => name)].map(

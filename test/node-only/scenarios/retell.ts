@@ -4,7 +4,7 @@ import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { Plan, TargetPod } from '../../../lib/model/situation.ts';
 import type { Obstacle } from '../../../lib/protocol/protocol.ts';
 import {
-  aFleet,
+  aCluster,
   apply,
   askedPods,
   change,
@@ -13,14 +13,14 @@ import {
   refuse,
   reportServing,
   setReadinessProbes,
-} from '../fleet/index.ts';
+} from '../fake-cluster/index.ts';
 import { createBlast } from './blast.ts';
 import { gateOf, measurementOf, policyOf, requestOf } from './settings.ts';
 import { gateLines, measureLine, quarantineLines, waveLines } from './shown.ts';
 
 /** Plays the lines that start with '> ' and puts the planner's answers, indented, after each. */
 export function retell(script: string): string {
-  let fleet = aFleet(0);
+  let fake = aCluster(0);
   let podsBeforeTakeover = new Map<string, TargetPod>();
   const blast = createBlast();
   let lastPlan: Pick<Plan, 'measure' | 'gates'> = { measure: null, gates: [] };
@@ -31,7 +31,7 @@ export function retell(script: string): string {
 
   function perform(line: string): string[] {
     const answers = performOne(line);
-    blast.note(fleet);
+    blast.note(fake);
     return answers;
   }
 
@@ -41,35 +41,35 @@ export function retell(script: string): string {
     const rest = args.slice(1).join(' ');
     switch (action) {
       case 'fleet':
-        fleet = aFleet(Number(name), fleet.policy);
+        fake = aCluster(Number(name), fake.policy);
         return [];
       case 'label':
-        fleet.isGenerated = true;
+        fake.isGenerated = true;
         return [];
       case 'policy':
-        fleet.policy = policyOf(args, fleet.policy);
+        fake.policy = policyOf(args, fake.policy);
         return [];
       case 'config':
-        fleet.source = { kind: 'present', revision: name };
-        fleet.noteEdit();
+        fake.source = { kind: 'present', revision: name };
+        fake.noteEdit();
         return [];
       case 'urgent':
-        fleet.source = { kind: 'present', revision: name, urgentMarks: [name] };
-        fleet.noteEdit();
+        fake.source = { kind: 'present', revision: name, urgentMarks: [name] };
+        fake.noteEdit();
         return [];
       case 'renewal':
-        fleet.source = { kind: 'present', revision: name, isRenewal: true };
-        fleet.noteEdit();
+        fake.source = { kind: 'present', revision: name, isRenewal: true };
+        fake.noteEdit();
         return [];
       case 'gate':
-        fleet.policy = { ...fleet.policy, gates: [...fleet.policy.gates, gateOf(args)] };
+        fake.policy = { ...fake.policy, gates: [...fake.policy.gates, gateOf(args)] };
         return [];
       case 'starts':
-        fleet.hasRestartOn = true;
-        fleet.starts.set(name, rest);
+        fake.hasRestartOn = true;
+        fake.starts.set(name, rest);
         return [];
       case 'source':
-        fleet.source =
+        fake.source =
           name === 'unknown'
             ? { kind: name, message: rest }
             : {
@@ -79,107 +79,107 @@ export function retell(script: string): string {
               };
         return [];
       case 'tick':
-        fleet.now += Number(name) * 1000;
+        fake.now += Number(name) * 1000;
         return [];
       case 'join':
-        join(fleet, name);
+        join(fake, name);
         return [];
       case 'boot':
-        join(fleet, name, {
+        join(fake, name, {
           phase: 'booting',
           ready: false,
-          unreadySince: fleet.now,
+          unreadySince: fake.now,
           startedAt: [],
-          running: { revision: null, at: fleet.now, proof: 'Booted' },
+          running: { revision: null, at: fake.now, proof: 'Booted' },
         });
         return [];
       case 'started':
-        change(fleet, name, { phase: 'running', startedAt: [fleet.now] });
+        change(fake, name, { phase: 'running', startedAt: [fake.now] });
         return [];
       case 'adopted': {
         // The state after `kubectl reload on`, if a pod has read this revision directly.
         const reasons = [{ reason: 'AdoptedRelease', revision: name }] as const;
-        fleet.source = { kind: 'present', revision: name };
-        fleet.progress = fleet.progress && { ...fleet.progress, stable: name, reasons };
+        fake.source = { kind: 'present', revision: name };
+        fake.progress = fake.progress && { ...fake.progress, stable: name, reasons };
         return [];
       }
       case 'unmanaged':
-        join(fleet, name, { managed: false });
+        join(fake, name, { managed: false });
         return [];
       case 'leave':
-        fleet.scriptedPods.delete(name);
+        fake.scriptedPods.delete(name);
         return [];
       case 'files':
-        change(fleet, name, { running: { revision: rest, at: fleet.now, proof: 'Booted' } });
+        change(fake, name, { running: { revision: rest, at: fake.now, proof: 'Booted' } });
         return [];
       case 'ack':
-        for (const pod of askedPodsNamed(args)) apply(fleet, pod);
+        for (const pod of askedPodsNamed(args)) apply(fake, pod);
         return [];
       case 'deliver':
-        for (const pod of askedPodsNamed(args)) apply(fleet, pod, 'Delivered');
+        for (const pod of askedPodsNamed(args)) apply(fake, pod, 'Delivered');
         return [];
       case 'serving':
-        for (const it of args) reportServing(fleet, it);
+        for (const it of args) reportServing(fake, it);
         return [];
       case 'refuse':
       case 'misfire':
-        for (const pod of askedPods(fleet))
-          refuse(fleet, pod, args.join(' '), action === 'misfire' ? { isUnfired: true } : {});
+        for (const pod of askedPods(fake))
+          refuse(fake, pod, args.join(' '), action === 'misfire' ? { isUnfired: true } : {});
         return [];
       case 'killed':
-        for (const pod of askedPods(fleet)) refuse(fleet, pod, args.join(' '), { isAppDown: true });
+        for (const pod of askedPods(fake)) refuse(fake, pod, args.join(' '), { isAppDown: true });
         return [];
       case 'nologin':
-        for (const pod of askedPods(fleet))
-          refuse(fleet, pod, args.join(' '), { isLoginFailure: true });
+        for (const pod of askedPods(fake))
+          refuse(fake, pod, args.join(' '), { isLoginFailure: true });
         return [];
       case 'obstacle':
-        for (const pod of askedPods(fleet))
-          refuse(fleet, pod, rest, { isUnfired: true, obstacle: name as Obstacle });
+        for (const pod of askedPods(fake))
+          refuse(fake, pod, rest, { isUnfired: true, obstacle: name as Obstacle });
         return [];
       case 'unprobed':
-        change(fleet, name, { isUnprobed: true });
+        change(fake, name, { isUnprobed: true });
         return [];
       case 'startup':
-        change(fleet, name, { startupMs: 1000 * Number(rest) });
+        change(fake, name, { startupMs: 1000 * Number(rest) });
         return [];
       case 'unready':
         for (const it of args)
-          change(fleet, it, { ready: false, unreadySince: fleet.now, readySince: undefined });
+          change(fake, it, { ready: false, unreadySince: fake.now, readySince: undefined });
         return [];
       case 'ready':
         for (const it of args) becomeReady(it);
         return [];
       case 'gated':
-        for (const it of fleet.scriptedPods.keys()) change(fleet, it, { hasReadinessGate: true });
+        for (const it of fake.scriptedPods.keys()) change(fake, it, { hasReadinessGate: true });
         return [];
       case 'part':
-        change(fleet, name, {
+        change(fake, name, {
           ready: false,
-          unreadySince: fleet.now,
+          unreadySince: fake.now,
           readySince: undefined,
           unreadyPart: rest,
         });
         return [];
       case 'exit':
-        change(fleet, name, {
+        change(fake, name, {
           ready: false,
-          unreadySince: fleet.scriptedPods.get(name)?.unreadySince ?? fleet.now,
-          endedAt: [fleet.now],
+          unreadySince: fake.scriptedPods.get(name)?.unreadySince ?? fake.now,
+          endedAt: [fake.now],
         });
         return [];
       case 'restart':
         restartApp(name);
         return [];
       case 'away':
-        change(fleet, name, { link: { kind: 'away', since: fleet.now } });
+        change(fake, name, { link: { kind: 'away', since: fake.now } });
         return [];
       case 'back':
-        change(fleet, name, { link: { kind: 'connected' } });
+        change(fake, name, { link: { kind: 'connected' } });
         return [];
       case 'leader':
-        podsBeforeTakeover = new Map(fleet.scriptedPods);
-        fleet.takeOver();
+        podsBeforeTakeover = new Map(fake.scriptedPods);
+        fake.takeOver();
         return [];
       case 'report':
         for (const it of name ? args : [...podsBeforeTakeover.keys()]) report(it);
@@ -191,56 +191,56 @@ export function retell(script: string): string {
         say(name, args.slice(1));
         return [];
       case 'unsay':
-        fleet.say({ [name]: null });
+        fake.say({ [name]: null });
         return [];
       case 'request':
-        fleet.requests = [...fleet.requests, requestOf(args)];
+        fake.requests = [...fake.requests, requestOf(args)];
         return [];
       case 'freeze':
-        fleet.freeze = args.length === 0 ? null : `the namespace shop is frozen: ${args.join(' ')}`;
+        fake.freeze = args.length === 0 ? null : `the namespace shop is frozen: ${args.join(' ')}`;
         return [];
       case 'webhook':
-        fleet.isWebhookAway = name === 'away';
+        fake.isWebhookAway = name === 'away';
         return [];
       case 'window':
-        if (name === 'mistake') fleet.window = { open: false, changesAt: null, mistake: rest };
+        if (name === 'mistake') fake.window = { open: false, changesAt: null, mistake: rest };
         else if (name === 'open')
-          fleet.window = { open: true, changesAt: rest ? fleet.now + Number(rest) * 1000 : null };
-        else fleet.window = { open: false, changesAt: fleet.now + Number(rest) * 1000 };
+          fake.window = { open: true, changesAt: rest ? fake.now + Number(rest) * 1000 : null };
+        else fake.window = { open: false, changesAt: fake.now + Number(rest) * 1000 };
         return [];
       case 'probes':
-        for (const it of fleet.scriptedPods.keys())
-          change(fleet, it, { probes: { delayMs: 0, failureMs: 1000 * Number(name) } });
+        for (const it of fake.scriptedPods.keys())
+          change(fake, it, { probes: { delayMs: 0, failureMs: 1000 * Number(name) } });
         return [];
       case 'readiness':
-        setReadinessProbes(fleet, Number(name));
+        setReadinessProbes(fake, Number(name));
         return [];
       case 'zone':
-        for (const it of args.slice(1)) change(fleet, it, { topology: { zone: name } });
+        for (const it of args.slice(1)) change(fake, it, { topology: { zone: name } });
         return [];
       case 'bootable':
-        fleet.bootable = name;
+        fake.bootable = name;
         return [];
       case 'long-ago':
         // The earlier revisions were stable too long ago for a quick way back.
-        fleet.progress = fleet.progress && { ...fleet.progress, earlier: [] };
+        fake.progress = fake.progress && { ...fake.progress, earlier: [] };
         return [];
       case 'forget':
-        fleet.progress = null;
+        fake.progress = null;
         return [];
       case 'measure':
         // Such as `measure errors values 0.1 0.2`, `measure health answers pod-1 pod-2=500`,
         // `measure job failed no such host`.
-        recordMeasurement(fleet, name, measurementOf(args[1] ?? '', args.slice(2), fleet.now));
+        recordMeasurement(fake, name, measurementOf(args[1] ?? '', args.slice(2), fake.now));
         return [];
       case 'measuring':
         return [measureLine(lastPlan)];
       case 'gates':
         return [...gateLines(lastPlan)];
       case 'waves':
-        return fleet.progress === null ? [] : [...waveLines(fleet.progress)];
+        return fake.progress === null ? [] : [...waveLines(fake.progress)];
       case 'quarantine':
-        return fleet.progress === null ? [] : [...quarantineLines(fleet.progress)];
+        return fake.progress === null ? [] : [...quarantineLines(fake.progress)];
       case 'blast':
         return [blast.tell(name)];
       case 'reconcile':
@@ -251,14 +251,14 @@ export function retell(script: string): string {
   }
 
   function becomeReady(name: string): void {
-    change(fleet, name, { ready: true, unreadySince: null, readySince: fleet.now });
-    const { unreadyPart: _, ...pod } = fleet.scriptedPods.get(name) as TargetPod;
-    fleet.scriptedPods.set(name, pod);
+    change(fake, name, { ready: true, unreadySince: null, readySince: fake.now });
+    const { unreadyPart: _, ...pod } = fake.scriptedPods.get(name) as TargetPod;
+    fake.scriptedPods.set(name, pod);
   }
 
   function restartApp(name: string): void {
-    const { startedAt = [] } = fleet.scriptedPods.get(name) ?? {};
-    change(fleet, name, { startedAt: [...startedAt, fleet.now], endedAt: [] });
+    const { startedAt = [] } = fake.scriptedPods.get(name) ?? {};
+    change(fake, name, { startedAt: [...startedAt, fake.now], endedAt: [] });
   }
 
   /** Such as `say approve wave=2 by=alice too late at night`. */
@@ -273,18 +273,18 @@ export function retell(script: string): string {
         ? { wave: wave === undefined ? null : Number(wave) }
         : {}),
     };
-    fleet.say({ [action]: request });
+    fake.say({ [action]: request });
   }
 
   function askedPodsNamed(names: string[]): TargetPod[] {
-    return askedPods(fleet).filter((pod) => names.length === 0 || names.includes(pod.name));
+    return askedPods(fake).filter((pod) => names.length === 0 || names.includes(pod.name));
   }
 
   /** The sidecar says hello to the new leader; an assignment under way is not part of it. */
   function report(name: string): void {
     const known = podsBeforeTakeover.get(name);
     if (known)
-      change(fleet, name, {
+      change(fake, name, {
         link: { kind: 'connected' },
         running: known.running,
         refused: known.refused,
@@ -294,15 +294,15 @@ export function retell(script: string): string {
   /** Plays 25 minutes in which every pod applies what it is asked for. */
   function settle(): void {
     for (let i = 0; i < 50; i++) {
-      fleet.reconcile();
-      for (const pod of askedPods(fleet)) apply(fleet, pod);
-      fleet.now += 30_000;
+      fake.reconcile();
+      for (const pod of askedPods(fake)) apply(fake, pod);
+      fake.now += 30_000;
     }
   }
 
   function reconcile(): string[] {
-    const before = fleet.progress;
-    const { progress, news, wakeAt, answer, measure, gates, restarts } = fleet.reconcile();
+    const before = fake.progress;
+    const { progress, news, wakeAt, answer, measure, gates, restarts } = fake.reconcile();
     lastPlan = { measure, gates };
     const acknowledged = progress.actions.filter((it) => !before?.actions.includes(it));
     const { candidate, stable, wave, phase, reasons, outcome } = progress;
@@ -325,7 +325,7 @@ export function retell(script: string): string {
       ...(restarts?.replace ?? []).map(({ pod }) => `  ${pod} is replaced`),
       wakeAt === null
         ? '  look again when something changes'
-        : `  look again in ${(wakeAt - fleet.now) / 1000}s`,
+        : `  look again in ${(wakeAt - fake.now) / 1000}s`,
     ];
   }
 }

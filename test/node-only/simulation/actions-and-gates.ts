@@ -16,8 +16,8 @@ import type {
 import { countReached, runsCandidate } from '../../../operator/plan/pods/index.ts';
 import { causeOf } from '../../../operator/plan/state/index.ts';
 import { viewOf } from '../../../operator/plan/steps/index.ts';
-import { type Fleet, measureGates, recordMeasurement } from '../fleet/index.ts';
-import type { AssertPromise } from './fleet-report.ts';
+import { type FakeCluster, measureGates, recordMeasurement } from '../fake-cluster/index.ts';
+import type { AssertPromise } from './promise-report.ts';
 import type { Random } from './random.ts';
 import type { Script } from './script.ts';
 
@@ -76,18 +76,18 @@ export function assertReached(reached: Reached, states: readonly string[]): void
  * and the gate in each second, and `checkPlan` asserts the promises after each reconcile.
  */
 export function playActionsAndGates(
-  fleet: Fleet,
+  fake: FakeCluster,
   script: Script,
   random: Random,
   promise: AssertPromise,
   reached: Reached,
 ) {
-  const { check, checkPlan } = fleet;
+  const { check, checkPlan } = fake;
   const onFailure = script.value('onFailure', () => (random.chance(0.4) ? 'Pause' : 'Rollback'));
   const gateKind = script.value('gate', () => random.pick(GATES).kind);
   const gates = GATES.filter(({ kind }) => kind === gateKind);
-  fleet.policy = { ...fleet.policy, gates, onFailure, deadlineMs: 90_000 };
-  const usesErrorsGate = fleet.policy.gates[0]?.kind === 'errors';
+  fake.policy = { ...fake.policy, gates, onFailure, deadlineMs: 90_000 };
+  const usesErrorsGate = fake.policy.gates[0]?.kind === 'errors';
   const stables = new Set<Revision>();
   /** Aborted revisions for which nobody has asked a retry since. */
   const aborted = new Set<Revision>();
@@ -107,26 +107,26 @@ export function playActionsAndGates(
 
   /** Performs an action as the user alice. */
   function act(action: Action): void {
-    const { rollout = 0, waves = [], quarantined = [] } = fleet.progress ?? {};
-    const author = { by: 'alice', reason: `at ${fleet.now}` };
+    const { rollout = 0, waves = [], quarantined = [] } = fake.progress ?? {};
+    const author = { by: 'alice', reason: `at ${fake.now}` };
     const ask = (kind: RevisionRequest['kind'], revision: Revision, of: number | null) => {
-      fleet.requests = [
-        ...fleet.requests,
-        { ...author, reload: `${kind} ${fleet.now}`, kind, revision, rollout: of, missing: null },
+      fake.requests = [
+        ...fake.requests,
+        { ...author, reload: `${kind} ${fake.now}`, kind, revision, rollout: of, missing: null },
       ];
     };
-    fleet.log(`alice: ${action}`);
+    fake.log(`alice: ${action}`);
     switch (action) {
       case 'pause':
       case 'abort':
-        return fleet.say({ [action]: author });
+        return fake.say({ [action]: author });
       case 'resume':
-        return fleet.say({ pause: null });
+        return fake.say({ pause: null });
       case 'approve':
       case 'promote':
-        return fleet.say({ [action]: { ...author, wave: waves.length + 1 } });
+        return fake.say({ [action]: { ...author, wave: waves.length + 1 } });
       case 'promote fully':
-        return fleet.say({ promote: { ...author, wave: null } });
+        return fake.say({ promote: { ...author, wave: null } });
       case 'retry':
         for (const it of quarantined) if (it.rollout === rollout) aborted.delete(it.revision);
         return ask('retry', '', rollout);
@@ -140,12 +140,12 @@ export function playActionsAndGates(
     }
   }
 
-  fleet.check = () => {
+  fake.check = () => {
     check();
     // Also count each second without a reconcile. Otherwise a planner that ignores the failure and
     // never wakes up again would stay below the limit.
-    if (ignoredAt !== null && ignoredAt < fleet.now) countIgnoredFailure();
-    const { progress } = fleet;
+    if (ignoredAt !== null && ignoredAt < fake.now) countIgnoredFailure();
+    const { progress } = fake;
     if (progress === null) return;
     if (progress.stable !== null) stables.add(progress.stable);
     if (isCalm) {
@@ -153,9 +153,9 @@ export function playActionsAndGates(
       if (hasReason(progress, 'RolloutPaused')) act('resume');
       if (hasReason(progress, 'AwaitingApproval')) act('approve');
       // Leave out detached pods, because one may be serving in place of a broken canary.
-      const attached = fleet.serving.filter(({ isDetached }) => !isDetached);
+      const attached = fake.serving.filter(({ isDetached }) => !isDetached);
       const arePodsWell =
-        attached.length >= fleet.workload.wanted || /\bgate \w+:/.test(fleet.message);
+        attached.length >= fake.workload.wanted || /\bgate \w+:/.test(fake.message);
       if (hasReason(progress, 'CannotRollBack') && arePodsWell) act('promote fully');
       if (hasReason(progress, 'AwaitingDecision')) act('abort');
     } else {
@@ -167,23 +167,23 @@ export function playActionsAndGates(
       const drawResult = () => (random.chance(0.03) ? random.pick(RESULTS) : null);
       result = script.thisSecond('gate', drawResult) ?? result;
     }
-    if (!fleet.last?.measure?.canary.length) return;
+    if (!fake.last?.measure?.canary.length) return;
     if (result !== 'no answer') {
       isLastResultPass = result === 'pass';
-      measureGates(fleet, () => !isLastResultPass);
+      measureGates(fake, () => !isLastResultPass);
     } else if (usesErrorsGate) {
       // This gate always reports. An app without logs and counters passes, as documented.
       isLastResultPass = true;
-      recordMeasurement(fleet, 'errors', {
+      recordMeasurement(fake, 'errors', {
         kind: 'unknown',
-        at: fleet.now,
+        at: fake.now,
         message: 'no data',
         mistake: false,
       });
     }
   };
 
-  fleet.checkPlan = (situation, plan, pods) => {
+  fake.checkPlan = (situation, plan, pods) => {
     checkPlan(situation, plan, pods);
     ignoredAt = null;
     const { progress: before } = situation;
@@ -256,11 +256,11 @@ export function playActionsAndGates(
       before.isAtZero &&
       before.waves.length > 0 &&
       before.rollout === after.rollout &&
-      fleet.serving.every((pod) => fleet.revisionOf(pod) === before.candidate);
+      fake.serving.every((pod) => fake.revisionOf(pod) === before.candidate);
     const isFrozen = freeze !== null && after.noWaves !== 'GoingBack' && !wasAcceptedAtZero;
     if (actions?.pause != null || isFrozen || after.failed !== null)
       promise(
-        (!isForward || isEndedByTemplate(fleet, before, after)) && plan.restarts?.slots === 0,
+        (!isForward || isEndedByTemplate(fake, before, after)) && plan.restarts?.slots === 0,
         'a rollout that is paused, frozen or failed gives the candidate to no further pod (I10)',
       );
   }
@@ -270,10 +270,10 @@ export function playActionsAndGates(
     const { before, after, opened, isPromoted, isForward, measuredWave } = step;
     const isMeasured = measuredWave === before.wave;
     // At zero replicas no pod needs protection, and no gate can be measured.
-    const needsGate = after.noWaves === null && !isPromoted && fleet.workload.wanted > 0;
+    const needsGate = after.noWaves === null && !isPromoted && fake.workload.wanted > 0;
     // The next change ends the last bake, if an earlier wave has passed and no gate has failed.
     const isCutShort =
-      (isEndedByTemplate(fleet, before, after) || isReleaseEndedByEdit(fleet, before, after)) &&
+      (isEndedByTemplate(fake, before, after) || isReleaseEndedByEdit(fake, before, after)) &&
       before.waves.some(({ passedAt }) => passedAt !== null) &&
       (!isMeasured || isLastResultPass);
     const endsWave = isForward && opened > 0 && needsGate && !isCutShort;
@@ -282,13 +282,12 @@ export function playActionsAndGates(
     // - No canary is serving, and a promotion has accepted that failure (`forgiven`).
     // - All pods run the candidate.
     const hasNoCanary =
-      after.forgiven > 0 &&
-      !fleet.serving.some((pod) => fleet.revisionOf(pod) === before.candidate);
+      after.forgiven > 0 && !fake.serving.some((pod) => fake.revisionOf(pod) === before.candidate);
     const cannotCompare =
       usesErrorsGate && (after.isCure || hasNoCanary || isOnAllPods(situation, before));
     // A wave that adds no pod continues the bake, whose pods were compared already.
     const reachOf = (wave: number) =>
-      countReached(before.waves[wave]?.upTo ?? 0, fleet.workload.wanted);
+      countReached(before.waves[wave]?.upTo ?? 0, fake.workload.wanted);
     const addsNoPod = measuredWave !== null && reachOf(before.wave) <= reachOf(measuredWave);
     const wasCompared = usesErrorsGate && addsNoPod && isLastResultPass;
     const hasGatePassed = isMeasured ? isLastResultPass : cannotCompare || wasCompared;
@@ -307,10 +306,10 @@ export function playActionsAndGates(
       !hasReason(after, 'AwaitingReports') &&
       !isLastResultPass &&
       !isPromoted &&
-      fleet.workload.wanted > 0 &&
+      fake.workload.wanted > 0 &&
       after.candidate !== null &&
       after.failed === null;
-    ignoredAt = isIgnored ? fleet.now : null;
+    ignoredAt = isIgnored ? fake.now : null;
     if (isIgnored) countIgnoredFailure();
     else reconcilesAfterFailure = 0;
   }
@@ -363,29 +362,29 @@ function describeStep(
  * The rollout succeeded early, because a newer template arrived when all serving pods already ran
  * the candidate. See operator/plan/judge/early-success.ts.
  */
-function isEndedByTemplate(fleet: Fleet, before: Progress, after: Progress): boolean {
-  const { name, since = 0 } = fleet.templates.at(-1) ?? {};
+function isEndedByTemplate(fake: FakeCluster, before: Progress, after: Progress): boolean {
+  const { name, since = 0 } = fake.templates.at(-1) ?? {};
   const isInRollout = before.releases.some(
     ({ template, rollout }) => template === name && rollout === before.rollout,
   );
   const hasNextTemplate = !isInRollout && since > (before.startedAt ?? 0);
-  return hasNextTemplate && hasSucceededOnAllPods(fleet, before, after);
+  return hasNextTemplate && hasSucceededOnAllPods(fake, before, after);
 }
 
 /**
  * A release that had reached all pods succeeded early, because another edit arrived. Superseding it
  * instead would have started the old pod spec again.
  */
-function isReleaseEndedByEdit(fleet: Fleet, before: Progress, after: Progress): boolean {
+function isReleaseEndedByEdit(fake: FakeCluster, before: Progress, after: Progress): boolean {
   const hasNewSpec = before.candidateSpecs !== before.stableSpecs;
-  const hasNextEdit = fleet.contents.get(before.candidate ?? '')?.text !== fleet.text;
-  return hasNewSpec && hasNextEdit && hasSucceededOnAllPods(fleet, before, after);
+  const hasNextEdit = fake.contents.get(before.candidate ?? '')?.text !== fake.text;
+  return hasNewSpec && hasNextEdit && hasSucceededOnAllPods(fake, before, after);
 }
 
-function hasSucceededOnAllPods(fleet: Fleet, before: Progress, after: Progress): boolean {
-  const serving = fleet.serving.filter(({ isDetached }) => !isDetached);
-  const servesOnlyCandidate = serving.every((pod) => fleet.revisionOf(pod) === before.candidate);
-  const isUp = serving.length > 0 || fleet.workload.wanted === 0 || fleet.pods.length === 0;
+function hasSucceededOnAllPods(fake: FakeCluster, before: Progress, after: Progress): boolean {
+  const serving = fake.serving.filter(({ isDetached }) => !isDetached);
+  const servesOnlyCandidate = serving.every((pod) => fake.revisionOf(pod) === before.candidate);
+  const isUp = serving.length > 0 || fake.workload.wanted === 0 || fake.pods.length === 0;
   return after.outcome === 'Succeeded' && servesOnlyCandidate && isUp && before.failed === null;
 }
 

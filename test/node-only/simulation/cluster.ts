@@ -1,6 +1,6 @@
 /** Writes the state of the simulated cluster to its API server. */
 
-import { observeProbe } from '../fleet/index.ts';
+import { observeProbe } from '../fake-cluster/index.ts';
 import { NAMESPACE, put, SYSTEM } from './api.ts';
 import { planProbe } from './kubelet.ts';
 import { isReady, kubePod, matchesStoredPod } from './pod.ts';

@@ -16,9 +16,9 @@ import {
   makeOnlyPod,
   request,
   type Tenant,
-} from '../fleet/many-namespaces.ts';
-import { promisesOf } from './fleet-report.ts';
+} from '../fake-cluster/many-namespaces.ts';
 import { applyLag, drawLag, hasLag } from './lag.ts';
+import { promisesOf } from './promise-report.ts';
 import { type Random, seeded } from './random.ts';
 import { chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 

@@ -1,6 +1,6 @@
 /** The readiness probes of the sidecar simulation, and the time that its apps need to reload. */
 
-import { countFailures } from '../fleet/index.ts';
+import { countFailures } from '../fake-cluster/index.ts';
 import { tellPods } from './cluster.ts';
 import { type Lag, RELOAD_TIMEOUT_MS } from './lag.ts';
 import { isAnswering, isReady, type Pod, startApp } from './pod.ts';

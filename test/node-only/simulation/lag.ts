@@ -4,7 +4,7 @@
  */
 
 import type { Policy } from '../../../lib/model/situation.ts';
-import type { Fleet, OtherPart, ReadinessProbe } from '../fleet/index.ts';
+import type { FakeCluster, OtherPart, ReadinessProbe } from '../fake-cluster/index.ts';
 import { seeded } from './random.ts';
 import type { Script } from './script.ts';
 
@@ -52,24 +52,24 @@ export function hasLag(seed: number): boolean {
 }
 
 /** Applies the story's lag, if it has any. */
-export function playLag(fleet: Fleet, script: Script): void {
+export function playLag(fake: FakeCluster, script: Script): void {
   const { seed } = script;
   const lag = script.optional('lag', () => (hasLag(seed) ? drawLag(seed) : null));
-  if (lag !== null) applyLag(fleet, lag);
+  if (lag !== null) applyLag(fake, lag);
 }
 
 /** Call this before the fleet has pods. */
-export function applyLag(fleet: Fleet, lag: Lag): void {
+export function applyLag(fake: FakeCluster, lag: Lag): void {
   const { hasMinBake, ...ofApp } = lag;
-  const { waves, timeoutMs } = fleet.policy;
-  Object.assign(fleet.app, ofApp);
-  fleet.policy = {
-    ...fleet.policy,
+  const { waves, timeoutMs } = fake.policy;
+  Object.assign(fake.app, ofApp);
+  fake.policy = {
+    ...fake.policy,
     waves: hasMinBake ? withMinBake(waves) : waves,
     // A new pod is Ready only at its next probe, and the user's timeout has to allow for that.
     timeoutMs: Math.max(RELOAD_TIMEOUT_MS, timeoutMs + 1_000 * lag.probe.periodSeconds),
   };
-  fleet.log(`> lag ${JSON.stringify(lag)}`);
+  fake.log(`> lag ${JSON.stringify(lag)}`);
 }
 
 function withMinBake(waves: Policy['waves']): Policy['waves'] {

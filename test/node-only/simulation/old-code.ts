@@ -8,28 +8,27 @@ import type { Pod } from '../../../lib/workloads/pods.ts';
 import { templateOfPod } from '../../../operator/observe/workloads/observe-workloads.ts';
 import { judgeGates } from '../../../operator/plan/judge/index.ts';
 import { viewOf } from '../../../operator/plan/steps/index.ts';
-import type { Fleet } from '../fleet/index.ts';
-import type { AssertPromise } from './fleet-report.ts';
+import type { FakeCluster } from '../fake-cluster/index.ts';
+import type { AssertPromise } from './promise-report.ts';
 import { armed, NO_OLD_CODE } from './release-floors.ts';
 
 /** Returns a check to run after each simulated second. */
-export function checkOldCode(fleet: Fleet, promise: AssertPromise): () => void {
-  const specOf = (pod: Pod) =>
-    fleet.templates.find(({ name }) => name === templateOfPod(pod))?.spec;
+export function checkOldCode(fake: FakeCluster, promise: AssertPromise): () => void {
+  const specOf = (pod: Pod) => fake.templates.find(({ name }) => name === templateOfPod(pod))?.spec;
   /**
    * The pod specs that may run: that of the last complete release, and those applied since. Null
    * allows any spec, which is the case at first and after a failure.
    */
   let allowedSpecs: Set<string | undefined> | null = null;
-  const { checkPlan } = fleet;
-  fleet.checkPlan = (situation, plan, pods) => {
+  const { checkPlan } = fake;
+  fake.checkPlan = (situation, plan, pods) => {
     checkPlan(situation, plan, pods);
     // The next change may supersede a failure within the same second.
     const hasFailed = hasUnfinishedFailure(plan.progress) || supersedesFailingGate(situation, plan);
     if (hasFailed) allowedSpecs = null;
   };
   return () => {
-    const { pods, serving, workload, progress, templates } = fleet;
+    const { pods, serving, workload, progress, templates } = fake;
     const newest = templates.at(-1)?.spec;
     const isFull = workload.wanted > 0 && serving.length === workload.wanted;
     const isComplete = isFull && pods.every((pod) => specOf(pod) === newest);
@@ -46,7 +45,7 @@ export function checkOldCode(fleet: Fleet, promise: AssertPromise): () => void {
  * Whether the active rollout has yet to pass a wave, or to open its last one. With one replica or
  * after a promotion, all pods can be new even then, but the release does not count as complete.
  */
-function isUnproved(progress: Fleet['progress']): boolean {
+function isUnproved(progress: FakeCluster['progress']): boolean {
   if (progress?.candidate == null || progress.noWaves === 'GoingBack') return false;
   const { waves } = progress;
   return waves.at(-1)?.upTo !== '100%' || waves.every(({ passedAt }) => passedAt === null);
@@ -60,7 +59,7 @@ function supersedesFailingGate(situation: Situation, plan: Plan): boolean {
 }
 
 /** The last rollout was given up or undone, or has failed and waits. */
-function hasUnfinishedFailure(progress: Fleet['progress']): boolean {
+function hasUnfinishedFailure(progress: FakeCluster['progress']): boolean {
   if (progress === null || progress.rollout === 0) return false;
   if (progress.startedBy?.kind === 'Undo') return true;
   return progress.candidate === null ? progress.outcome !== 'Succeeded' : progress.failed !== null;

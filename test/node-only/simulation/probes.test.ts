@@ -6,9 +6,9 @@
 import { test } from 'node:test';
 import { allowedUnavailable, countReached } from '../../../operator/plan/pods/index.ts';
 import { createArmedChecks } from '../../support/armed-checks.ts';
-import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
-import { promisesOf } from './fleet-report.ts';
+import { createRestartingCluster, type FakeCluster } from '../fake-cluster/index.ts';
 import { applyLag, drawLag, drawOtherPart, RELOAD_TIMEOUT_MS } from './lag.ts';
+import { promisesOf } from './promise-report.ts';
 import { type Random, seeded } from './random.ts';
 import { chooseSeeds, playSeeds, testFloors } from './seeds.ts';
 import { checkReloadBudget, FEW_GO_BACK, FEW_RELOAD } from './slow-reloads.ts';
@@ -33,167 +33,171 @@ const ROLLOUT_SECONDS = 1_800;
 test('a good edit with a slow reload reaches all pods, and enough of them serve', (t) =>
   playSeeds(t, stories('with a good edit'), async (seed) => {
     const random = seeded(seed);
-    const fleet = await createFleet(seed, random);
-    await playGoodEdit(fleet, random);
+    const fake = await createTestApp(seed, random);
+    await playGoodEdit(fake, random);
   }));
 
 test('an edit that breaks the readiness probe stays in the first wave, and a fix follows', (t) =>
   playSeeds(t, stories('with a bad edit'), async (seed) => {
     const random = seeded(seed);
-    const fleet = await createFleet(seed, random);
-    await playBadEdit(fleet, random, 'slow 1');
-    await playGoodEdit(fleet, random);
+    const fake = await createTestApp(seed, random);
+    await playBadEdit(fake, random, 'slow 1');
+    await playGoodEdit(fake, random);
   }));
 
 test('pods that start during an edit or its rollback are not told, and catch up', (t) =>
   playSeeds(t, stories('with starting apps'), async (seed) => {
     const random = seeded(seed);
-    const fleet = await createFleet(seed, random);
-    const promise = promisesOf(fleet);
-    fleet.check = checkStartingApps(fleet, promise);
-    fleet.app.startsInMs = RELOAD_TIMEOUT_MS;
-    fleet.policy = { ...fleet.policy, onFailure: 'Rollback' };
+    const fake = await createTestApp(seed, random);
+    const promise = promisesOf(fake);
+    fake.check = checkStartingApps(fake, promise);
+    fake.app.startsInMs = RELOAD_TIMEOUT_MS;
+    fake.policy = { ...fake.policy, onFailure: 'Rollback' };
     const isGood = random.chance(0.7);
-    edit(fleet, isGood ? 'good 1' : 'slow 1');
+    edit(fake, isGood ? 'good 1' : 'slow 1');
     for (let added = 0; added < 8; added++) {
-      await fleet.runs(1 + random.below(20));
-      fleet.workload = { ...fleet.workload, wanted: fleet.workload.wanted + 1 };
+      await fake.runs(1 + random.below(20));
+      fake.workload = { ...fake.workload, wanted: fake.workload.wanted + 1 };
     }
     const [outcome, text] = isGood ? ['Succeeded', 'good 1'] : ['RolledBack', 'good 0'];
-    const isDone = () => fleet.progress?.outcome === outcome && doAllServe(fleet, text);
-    promise(await fleet.runs(2 * ROLLOUT_SECONDS, isDone), 'pods that start late catch up');
+    const isDone = () => fake.progress?.outcome === outcome && doAllServe(fake, text);
+    promise(await fake.runs(2 * ROLLOUT_SECONDS, isDone), 'pods that start late catch up');
   }));
 
 test('an edit that only a readiness gate or a proxy notices stays in the first wave, too', (t) =>
   playSeeds(t, stories('with another part'), async (seed) => {
     const random = seeded(seed);
-    const fleet = await createFleet(seed, random, true);
-    await playBadEdit(fleet, random, 'wrong 1');
-    await playGoodEdit(fleet, random);
+    const fake = await createTestApp(seed, random, true);
+    await playBadEdit(fake, random, 'wrong 1');
+    await playGoodEdit(fake, random);
   }));
 
 test('an abort takes no more pods down than the rollout may', (t) =>
   playSeeds(t, stories('with an abort'), async (seed) => {
     const random = seeded(seed);
-    await playAbort(await createFleet(seed, random, random.chance(0.3)), random);
+    await playAbort(await createTestApp(seed, random, random.chance(0.3)), random);
   }));
 
 testFloors(armed, seeds);
 
-async function createFleet(seed: number, random: Random, hasOtherPart = false): Promise<Fleet> {
+async function createTestApp(
+  seed: number,
+  random: Random,
+  hasOtherPart = false,
+): Promise<FakeCluster> {
   const bakeMs = random.pick([0, 3_000, 8_000, 30_000]);
   const kind = random.pick(['Deployment', 'StatefulSet'] as const);
-  const fleet = createRestartingFleet(1 + random.below(8), 'good 0', kind, {
+  const fake = createRestartingCluster(1 + random.below(8), 'good 0', kind, {
     waves: random.pick(WAVES).map((upTo) => ({ upTo, bakeMs, approval: false, spread: null })),
     maxUnavailable: random.pick([1, 2, '25%', '50%']),
     onFailure: random.pick(['Rollback', 'Pause']),
     restarts: random.pick([0, 0, 1]),
   });
-  fleet.hasRestartOn = fleet.onlyReloads = true;
-  fleet.now += random.below(1_000);
+  fake.hasRestartOn = fake.onlyReloads = true;
+  fake.now += random.below(1_000);
   const lag = drawLag(seed);
-  applyLag(fleet, lag);
+  applyLag(fake, lag);
   const otherPart = hasOtherPart ? drawOtherPart(seed, lag.probe) : null;
-  fleet.app.otherPart = otherPart;
+  fake.app.otherPart = otherPart;
   // The user's timeout has to allow for the time that a gate needs to recover.
   const gateMs = otherPart?.kind === 'gate' ? 1_000 * otherPart.check.periodSeconds : 0;
-  fleet.policy = { ...fleet.policy, timeoutMs: RELOAD_TIMEOUT_MS + gateMs };
-  await fleet.runs(60 + random.below(30));
+  fake.policy = { ...fake.policy, timeoutMs: RELOAD_TIMEOUT_MS + gateMs };
+  await fake.runs(60 + random.below(30));
 
-  const checkBudget = checkReloadBudget(fleet, promisesOf(fleet), armed);
+  const checkBudget = checkReloadBudget(fake, promisesOf(fake), armed);
   const takeoverRate = random.pick([0, 0, 0.01]);
-  fleet.check = () => {
+  fake.check = () => {
     checkBudget();
-    if (fleet.now < fleet.leaderSince + 60_000 || !random.chance(takeoverRate)) return;
-    fleet.log('> leader');
-    fleet.takeOver();
+    if (fake.now < fake.leaderSince + 60_000 || !random.chance(takeoverRate)) return;
+    fake.log('> leader');
+    fake.takeOver();
   };
-  return fleet;
+  return fake;
 }
 
 /** Sometimes another good edit supersedes the first. */
-async function playGoodEdit(fleet: Fleet, random: Random): Promise<void> {
-  const promise = promisesOf(fleet);
-  const { workload, policy } = fleet;
+async function playGoodEdit(fake: FakeCluster, random: Random): Promise<void> {
+  const promise = promisesOf(fake);
+  const { workload, policy } = fake;
   const needed = workload.wanted - allowedUnavailable(policy.maxUnavailable, workload.wanted);
-  const firstRollout = (fleet.progress?.rollout ?? 0) + 1;
-  let servedBefore = fleet.serving.length;
+  const firstRollout = (fake.progress?.rollout ?? 0) + 1;
+  let servedBefore = fake.serving.length;
   const isDone = () => {
-    const hasBegun = (fleet.progress?.rollout ?? 0) >= firstRollout;
-    promise(!hasBegun || !hasFailed(fleet), 'a good edit with a slow reload is not refused');
+    const hasBegun = (fake.progress?.rollout ?? 0) >= firstRollout;
+    promise(!hasBegun || !hasFailed(fake), 'a good edit with a slow reload is not refused');
     // Pods that a bad edit has left broken are not this edit's fault.
     promise(
-      fleet.serving.length >= Math.min(needed, servedBefore),
+      fake.serving.length >= Math.min(needed, servedBefore),
       'enough pods serve during a good edit (I1)',
     );
-    servedBefore = fleet.serving.length;
-    return fleet.progress?.phase === 'Healthy' && doAllServe(fleet, fleet.text);
+    servedBefore = fake.serving.length;
+    return fake.progress?.phase === 'Healthy' && doAllServe(fake, fake.text);
   };
   if (random.chance(0.3)) {
-    edit(fleet, 'good 2');
-    await fleet.runs(1 + random.below(120), isDone);
+    edit(fake, 'good 2');
+    await fake.runs(1 + random.below(120), isDone);
   }
-  edit(fleet, 'good 3');
-  promise(await fleet.runs(ROLLOUT_SECONDS, isDone), 'a good edit reaches all pods');
+  edit(fake, 'good 3');
+  promise(await fake.runs(ROLLOUT_SECONDS, isDone), 'a good edit reaches all pods');
 }
 
 /** A person aborts a good edit that some or all pods have, and may freeze the namespace, too. */
-async function playAbort(fleet: Fleet, random: Random): Promise<void> {
-  const promise = promisesOf(fleet);
-  const { workload, policy } = fleet;
+async function playAbort(fake: FakeCluster, random: Random): Promise<void> {
+  const promise = promisesOf(fake);
+  const { workload, policy } = fake;
   const waves = policy.waves.map((wave) => ({ ...wave, bakeMs: Math.max(wave.bakeMs, 30_000) }));
-  fleet.policy = { ...policy, waves };
-  edit(fleet, 'good 1');
+  fake.policy = { ...policy, waves };
+  edit(fake, 'good 1');
   const reach = Math.min(workload.wanted, 1 + random.below(2 * workload.wanted));
-  await fleet.runs(ROLLOUT_SECONDS, () => fleet.with('good 1') >= reach);
-  await fleet.runs(random.below(25));
-  fleet.log('> abort');
-  fleet.say({ abort: { by: 'alice', reason: null } });
-  if (random.chance(0.3)) fleet.freeze = 'the namespace is frozen';
+  await fake.runs(ROLLOUT_SECONDS, () => fake.with('good 1') >= reach);
+  await fake.runs(random.below(25));
+  fake.log('> abort');
+  fake.say({ abort: { by: 'alice', reason: null } });
+  if (random.chance(0.3)) fake.freeze = 'the namespace is frozen';
   const needed = workload.wanted - allowedUnavailable(policy.maxUnavailable, workload.wanted);
   const isBack = () => {
-    promise(fleet.serving.length >= needed, 'enough pods serve during a rollback (I28)');
-    return fleet.progress?.outcome === 'Aborted' && doAllServe(fleet, 'good 0');
+    promise(fake.serving.length >= needed, 'enough pods serve during a rollback (I28)');
+    return fake.progress?.outcome === 'Aborted' && doAllServe(fake, 'good 0');
   };
-  promise(await fleet.runs(ROLLOUT_SECONDS, isBack), 'all pods serve again after the rollback');
+  promise(await fake.runs(ROLLOUT_SECONDS, isBack), 'all pods serve again after the rollback');
 }
 
 /** The app accepts the edit, and its pod fails a check from then on. */
-async function playBadEdit(fleet: Fleet, random: Random, text: string): Promise<void> {
-  const promise = promisesOf(fleet);
-  const { workload, policy } = fleet;
+async function playBadEdit(fake: FakeCluster, random: Random, text: string): Promise<void> {
+  const promise = promisesOf(fake);
+  const { workload, policy } = fake;
   const reach = countReached(policy.waves[0]?.upTo ?? 0, workload.wanted);
   armed.count(FIRST_WAVE, reach < workload.wanted);
   const reached = new Set<string>();
   const runUntil = (isDone: () => boolean) =>
-    fleet.runs(ROLLOUT_SECONDS, () => {
-      for (const pod of fleet.pods) if (fleet.textOf(pod) === text) reached.add(pod.uid);
-      promise(reached.size <= reach && fleet.progress?.outcome !== 'Succeeded', FIRST_WAVE);
+    fake.runs(ROLLOUT_SECONDS, () => {
+      for (const pod of fake.pods) if (fake.textOf(pod) === text) reached.add(pod.uid);
+      promise(reached.size <= reach && fake.progress?.outcome !== 'Succeeded', FIRST_WAVE);
       return isDone();
     });
-  edit(fleet, text);
-  promise(await runUntil(() => hasFailed(fleet)), 'failed readiness stops the rollout');
-  const isBack = () => fleet.progress?.outcome === 'RolledBack' && doAllServe(fleet, 'good 0');
+  edit(fake, text);
+  promise(await runUntil(() => hasFailed(fake)), 'failed readiness stops the rollout');
+  const isBack = () => fake.progress?.outcome === 'RolledBack' && doAllServe(fake, 'good 0');
   if (policy.onFailure === 'Rollback')
     promise(await runUntil(isBack), 'all pods serve again after the rollback');
-  const fixedAt = fleet.now + 1_000 * random.below(200);
-  await runUntil(() => fleet.now >= fixedAt);
+  const fixedAt = fake.now + 1_000 * random.below(200);
+  await runUntil(() => fake.now >= fixedAt);
 }
 
-function edit(fleet: Fleet, text: string): void {
-  fleet.log(`> edit ${text}`);
-  fleet.text = text;
+function edit(fake: FakeCluster, text: string): void {
+  fake.log(`> edit ${text}`);
+  fake.text = text;
 }
 
 /** The latest rollout was refused, or has failed and is waiting for a person. */
-function hasFailed({ progress }: Fleet): boolean {
+function hasFailed({ progress }: FakeCluster): boolean {
   if (progress === null) return false;
   const { failed, quarantined } = progress;
   return failed !== null || quarantined.some(({ rollout }) => rollout === progress.rollout);
 }
 
-function doAllServe(fleet: Fleet, text: string): boolean {
-  const { serving, workload, reloads } = fleet;
-  const updated = serving.filter((pod) => fleet.textOf(pod) === text && !reloads.has(pod.uid));
+function doAllServe(fake: FakeCluster, text: string): boolean {
+  const { serving, workload, reloads } = fake;
+  const updated = serving.filter((pod) => fake.textOf(pod) === text && !reloads.has(pod.uid));
   return updated.length === workload.wanted;
 }

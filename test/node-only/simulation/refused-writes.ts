@@ -2,8 +2,8 @@
  * Lets the API server refuse the operator's writes at random, and checks that pods do not pile up.
  */
 
-import { type Fleet, WRITES } from '../fleet/index.ts';
-import type { AssertPromise } from './fleet-report.ts';
+import { type FakeCluster, WRITES } from '../fake-cluster/index.ts';
+import type { AssertPromise } from './promise-report.ts';
 import { seeded } from './random.ts';
 import type { Script } from './script.ts';
 
@@ -14,25 +14,25 @@ const LASTING = [...WRITES, 'delete', 'delete'] as const;
  * Most refusals last for about half a minute. One lasts until the returned function ends them
  * all. In 24 seeds in a row, each write has that turn with each of the three kinds of workload.
  */
-export function playRefusedWrites(fleet: Fleet, script: Script): () => void {
+export function playRefusedWrites(fake: FakeCluster, script: Script): () => void {
   const { seed } = script;
   // A separate generator, so that the other events of a seed stay the same.
   const random = seeded(seed + 3_000_000);
   const lasting = LASTING[Math.floor(seed / 3) % LASTING.length];
   let isOutage = false;
-  const { check, cluster } = fleet;
+  const { check, cluster } = fake;
   let isOver = false;
   const drawRefused = () => {
     if (!random.chance(0.03)) return null;
     isOutage = !isOutage;
     return WRITES.filter((write) => write === lasting || (isOutage && random.chance(0.3)));
   };
-  fleet.check = () => {
+  fake.check = () => {
     check();
     const refused = isOver ? null : script.thisSecond('refuse', drawRefused);
     if (refused === null) return;
     cluster.refused = refused;
-    fleet.log(`> refuse ${cluster.refused.join(' ') || 'nothing'}`);
+    fake.log(`> refuse ${cluster.refused.join(' ') || 'nothing'}`);
   };
   return () => {
     isOver = true;
@@ -44,13 +44,13 @@ export function playRefusedWrites(fleet: Fleet, script: Script): () => void {
 const SECONDS_TO_ZERO = 3;
 
 /** Returns a check to run after each second. */
-export function checkDetachedPods(fleet: Fleet, promise: AssertPromise): () => void {
+export function checkDetachedPods(fake: FakeCluster, promise: AssertPromise): () => void {
   let before = new Set<string>();
   let servedBefore = new Set<string>();
   let inSetsBefore = 0;
   let secondsAtZero = 0;
   return () => {
-    const { pods, serving, workload, cluster } = fleet;
+    const { pods, serving, workload, cluster } = fake;
     const { wanted, surge, unavailable, minReadyMs } = workload;
     const detached = new Set(
       pods.flatMap((it) => (it.isDetached && !it.terminating ? it.uid : [])),
@@ -60,12 +60,12 @@ export function checkDetachedPods(fleet: Fleet, promise: AssertPromise): () => v
     before = detached;
     // A pod within its `minReadySeconds` may be replaced while its predecessor still serves.
     const available = serving.filter(
-      ({ readySince = 0 }) => minReadyMs === 0 || readySince + minReadyMs <= fleet.now,
+      ({ readySince = 0 }) => minReadyMs === 0 || readySince + minReadyMs <= fake.now,
     );
     servedBefore = new Set(available.map(({ uid }) => uid));
     // The canaries of a release have a surge of their own: see docs/guides/pipelines.md.
     const inSets = Math.max(wanted, inSetsBefore);
-    inSetsBefore = fleet.templates.reduce((sum, { size = 0 }) => sum + size, 0);
+    inSetsBefore = fake.templates.reduce((sum, { size = 0 }) => sum + size, 0);
     if (successors > 0)
       promise(
         stillServing + successors <= inSets + surge + unavailable,

@@ -9,12 +9,12 @@
  */
 
 import { test } from 'node:test';
-import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
+import { createRestartingCluster, type FakeCluster } from '../fake-cluster/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { checkBrokenStable, isStableBroken } from './broken-stable.ts';
-import { type AssertPromise, promisesOf } from './fleet-report.ts';
 import { playLag } from './lag.ts';
 import { checkOldCode } from './old-code.ts';
+import { type AssertPromise, promisesOf } from './promise-report.ts';
 import { seeded } from './random.ts';
 import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import { armed, ROLLOUT_ENDS } from './release-floors.ts';
@@ -73,7 +73,10 @@ testFloors(armed, seeds);
  * The seed selects the workload: a StatefulSet, or a Deployment with or without a surge. Even seeds
  * use sidecars, and odd seeds use pins.
  */
-async function createFleet(script: Script, randomBelow: (below: number) => number): Promise<Fleet> {
+async function createTestApp(
+  script: Script,
+  randomBelow: (below: number) => number,
+): Promise<FakeCluster> {
   const { seed } = script;
   const waves = ([1, '50%', '100%'] as const).map((upTo) => ({
     upTo,
@@ -86,7 +89,7 @@ async function createFleet(script: Script, randomBelow: (below: number) => numbe
     timeoutMs: 10_000,
     releases: script.value('releases', () => (randomBelow(4) === 0 ? 'All' : 'WithConfig')),
   } as const;
-  const fleet = createRestartingFleet(
+  const fake = createRestartingCluster(
     script.value('replicas', () => 2 + randomBelow(6)),
     'good 0',
     script.value('kind', () => (seed % 3 === 0 ? 'StatefulSet' : 'Deployment')),
@@ -96,13 +99,13 @@ async function createFleet(script: Script, randomBelow: (below: number) => numbe
     if (seed % 3 === 1) return { surge: 1 + randomBelow(3), unavailable: randomBelow(2) };
     return seed % 3 === 2 ? { surge: 0, unavailable: 1 } : null;
   });
-  fleet.workload = { ...fleet.workload, ...strategy };
-  fleet.hasRestartOn = fleet.onlyReloads = script.value('hasSidecars', () => seed % 2 === 0);
-  fleet.app.startsInMs = script.value('startsInMs', () => 1_000 * randomBelow(4));
-  playLag(fleet, script);
-  fleet.reconcile();
-  await fleet.runs(20 + (fleet.app.probe?.periodSeconds ?? 0));
-  return fleet;
+  fake.workload = { ...fake.workload, ...strategy };
+  fake.hasRestartOn = fake.onlyReloads = script.value('hasSidecars', () => seed % 2 === 0);
+  fake.app.startsInMs = script.value('startsInMs', () => 1_000 * randomBelow(4));
+  playLag(fake, script);
+  fake.reconcile();
+  await fake.runs(20 + (fake.app.probe?.periodSeconds ?? 0));
+  return fake;
 }
 
 /** `reached` collects the states that actions and gates have reached. Null plays without them. */
@@ -112,147 +115,145 @@ async function playStory(
   refusesWrites = false,
 ): Promise<void> {
   const { below: randomBelow } = seeded(script.seed);
-  const fleet = await createFleet(script, randomBelow);
-  const assertPromise = promisesOf(fleet);
+  const fake = await createTestApp(script, randomBelow);
+  const assertPromise = promisesOf(fake);
   const checks = [
     checkReach,
     checkAvailability,
-    () => checkReloadBudget(fleet, assertPromise, armed),
+    () => checkReloadBudget(fake, assertPromise, armed),
     checkStartingApps,
     checkBrokenStable,
     checkOldCode,
     checkDetachedPods,
-  ].map((it) => it(fleet, assertPromise));
-  fleet.check = () => {
+  ].map((it) => it(fake, assertPromise));
+  fake.check = () => {
     for (const check of checks) check();
   };
   const actions =
     reached &&
-    playActionsAndGates(fleet, script, seeded(script.seed + 2_000_000), assertPromise, reached);
+    playActionsAndGates(fake, script, seeded(script.seed + 2_000_000), assertPromise, reached);
 
-  const endRefusals = refusesWrites ? playRefusedWrites(fleet, script) : null;
-  await playEvents(fleet, script, randomBelow);
+  const endRefusals = refusesWrites ? playRefusedWrites(fake, script) : null;
+  await playEvents(fake, script, randomBelow);
   endRefusals?.();
 
-  fleet.log('> rest');
-  fleet.freeze = null;
-  fleet.workload = { ...fleet.workload, wanted: Math.max(1, fleet.workload.wanted) };
+  fake.log('> rest');
+  fake.freeze = null;
+  fake.workload = { ...fake.workload, wanted: Math.max(1, fake.workload.wanted) };
   actions?.calmDown('pass');
-  await checkRolloutEnds(fleet, assertPromise);
-  await checkGoodRelease(fleet, assertPromise);
+  await checkRolloutEnds(fake, assertPromise);
+  await checkGoodRelease(fake, assertPromise);
 }
 
 async function playEvents(
-  fleet: Fleet,
+  fake: FakeCluster,
   script: Script,
   randomBelow: (below: number) => number,
 ): Promise<void> {
   /** What the pipeline has applied, oldest first. */
   const applied = [{ hash: 'v1', text: 'good 0' }];
   const apply = async (hash: string, text: string) => {
-    fleet.text = text;
+    fake.text = text;
     // The template comes with its config, or after it.
     const delay = script.optional('templateDelaySeconds', () =>
       randomBelow(3) === 0 ? randomBelow(5) : null,
     );
-    await fleet.runs(delay ?? 0);
-    fleet.release(hash);
+    await fake.runs(delay ?? 0);
+    fake.release(hash);
     applied.push({ hash, text });
   };
   const drawHappening = () => HAPPENINGS[randomBelow(HAPPENINGS.length)] ?? 'wait';
   let step = 1;
-  for (const happening of script.events(fleet, 14, drawHappening)) {
+  for (const happening of script.events(fake, 14, drawHappening)) {
     step++;
     const text = `${happening.startsWith('bad') ? 'bad' : 'good'} ${step}`;
     const before = applied.at(-2);
-    fleet.log(`> ${happening} ${step}`);
+    fake.log(`> ${happening} ${step}`);
     if (happening.endsWith('release')) await apply(`v${step}`, text);
     else if (happening.endsWith('checksum'))
-      await apply(`${fleet.templates.at(-1)?.spec}#${step}`, text);
-    else if (happening.endsWith('edit')) fleet.text = text;
-    else if (happening === 'template alone') await apply(`v${step}`, fleet.text);
-    else if (happening === 'undo' && before) await apply(before.hash, fleet.text);
+      await apply(`${fake.templates.at(-1)?.spec}#${step}`, text);
+    else if (happening.endsWith('edit')) fake.text = text;
+    else if (happening === 'template alone') await apply(`v${step}`, fake.text);
+    else if (happening === 'undo' && before) await apply(before.hash, fake.text);
     else if (happening === 'rollback' && before) await apply(before.hash, before.text);
     else if (happening === 'freeze')
-      fleet.freeze = fleet.freeze === null ? 'the namespace is frozen' : null;
-    else if (happening === 'die') fleet.reconcile(true);
+      fake.freeze = fake.freeze === null ? 'the namespace is frozen' : null;
+    else if (happening === 'die') fake.reconcile(true);
     else if (happening === 'drain')
-      fleet.drain(script.pick('pod', fleet.pods, randomBelow)?.uid ?? '');
+      fake.drain(script.pick('pod', fake.pods, randomBelow)?.uid ?? '');
     else if (happening === 'scale')
-      fleet.workload = {
-        ...fleet.workload,
+      fake.workload = {
+        ...fake.workload,
         wanted: script.value('replicas', () => randomBelow(8)),
       };
-    if (happening === 'die' || happening === 'leader') fleet.takeOver();
-    await fleet.runs(script.value('seconds', () => 1 + randomBelow(40)));
+    if (happening === 'die' || happening === 'leader') fake.takeOver();
+    await fake.runs(script.value('seconds', () => 1 + randomBelow(40)));
   }
 }
 
 /** Exactly the wanted number of pods exist, and all of them are serving. */
-function hasAllPods({ serving, pods, workload }: Fleet): boolean {
+function hasAllPods({ serving, pods, workload }: FakeCluster): boolean {
   return serving.length === workload.wanted && pods.length === workload.wanted;
 }
 
-function isOver(fleet: Fleet): boolean {
+function isOver(fake: FakeCluster): boolean {
   return (
-    hasAllPods(fleet) &&
-    fleet.progress?.candidate === null &&
-    fleet.progress.phase !== 'Progressing'
+    hasAllPods(fake) && fake.progress?.candidate === null && fake.progress.phase !== 'Progressing'
   );
 }
 
 /** The last rollout must end, unless it needs a fix from a person. */
-async function checkRolloutEnds(fleet: Fleet, assertPromise: AssertPromise): Promise<void> {
+async function checkRolloutEnds(fake: FakeCluster, assertPromise: AssertPromise): Promise<void> {
   const hasReason = (code: string) =>
-    fleet.progress?.reasons.some(({ reason }) => reason === code) === true;
-  const servesAsStableAllows = () => hasAllPods(fleet) || isStableBroken(fleet);
+    fake.progress?.reasons.some(({ reason }) => reason === code) === true;
+  const servesAsStableAllows = () => hasAllPods(fake) || isStableBroken(fake);
   // A StatefulSet cannot create a pod with its old pod spec, so the status asks for
   // `kubectl rollout undo`.
   const waitsForTemplate = () =>
     servesAsStableAllows() && hasReason('PodsWait') && hasReason('TemplateRefused');
   const restsOnBrokenStable = () =>
-    isStableBroken(fleet) &&
-    fleet.progress?.outcome != null &&
-    fleet.pods.length >= fleet.workload.wanted &&
-    !fleet.pods.some(({ isDetached }) => isDetached);
+    isStableBroken(fake) &&
+    fake.progress?.outcome != null &&
+    fake.pods.length >= fake.workload.wanted &&
+    !fake.pods.some(({ isDetached }) => isDetached);
   // A rollback to a broken stable could end only by stopping the pods that serve (I15).
   const keepsLastPods = () =>
-    isStableBroken(fleet) && fleet.progress?.candidate === null && hasReason('PodsWait');
+    isStableBroken(fake) && fake.progress?.candidate === null && hasReason('PodsWait');
   const waitsForFix = () =>
     hasReason('CannotRollBack') ||
     hasReason('AwaitingDecision') ||
     waitsForTemplate() ||
     keepsLastPods() ||
     restsOnBrokenStable();
-  assertPromise(await fleet.runs(400, () => isOver(fleet) || waitsForFix()), ROLLOUT_ENDS);
-  armed.count(ROLLOUT_ENDS, isOver(fleet));
+  assertPromise(await fake.runs(400, () => isOver(fake) || waitsForFix()), ROLLOUT_ENDS);
+  armed.count(ROLLOUT_ENDS, isOver(fake));
 }
 
 /** Whatever happened before, a good release must reach all pods. */
-async function checkGoodRelease(fleet: Fleet, assertPromise: AssertPromise): Promise<void> {
-  fleet.log('> a good release');
-  fleet.text = 'good at last';
-  fleet.release('last');
+async function checkGoodRelease(fake: FakeCluster, assertPromise: AssertPromise): Promise<void> {
+  fake.log('> a good release');
+  fake.text = 'good at last';
+  fake.release('last');
   const hasReachedAll = () =>
-    isOver(fleet) &&
-    fleet.pods.every((pod) => fleet.textOf(pod) === 'good at last' && pod.templateHash === 'last');
-  const { check } = fleet;
-  fleet.check = () => {
+    isOver(fake) &&
+    fake.pods.every((pod) => fake.textOf(pod) === 'good at last' && pod.templateHash === 'last');
+  const { check } = fake;
+  fake.check = () => {
     check();
-    const onNewest = fleet.pods.filter(
+    const onNewest = fake.pods.filter(
       ({ templateHash, terminating }) => templateHash === 'last' && !terminating,
     );
-    const looksFinished = onNewest.length === fleet.pods.length && hasAllPods(fleet);
+    const looksFinished = onNewest.length === fake.pods.length && hasAllPods(fake);
     assertPromise(
-      !looksFinished || fleet.with('good at last') === onNewest.length,
+      !looksFinished || fake.with('good at last') === onNewest.length,
       'no workload looks finished on other content (I17)',
     );
   };
-  assertPromise(await fleet.runs(400, hasReachedAll), 'a good release ends');
-  await fleet.runs(3);
+  assertPromise(await fake.runs(400, hasReachedAll), 'a good release ends');
+  await fake.runs(3);
   assertPromise(
-    fleet.templates.every(({ bound }) => (bound?.role ?? 'rest') === 'rest') &&
-      fleet.last?.deletions.size === 0,
+    fake.templates.every(({ bound }) => (bound?.role ?? 'rest') === 'rest') &&
+      fake.last?.deletions.size === 0,
     'nothing is held any more (I16)',
   );
 }

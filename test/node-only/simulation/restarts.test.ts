@@ -14,11 +14,11 @@ import { isTargetPod } from '../../../operator/observe/pods/selected-pods.ts';
 import { allowedUnavailable, countReached, timeoutMs } from '../../../operator/plan/pods/index.ts';
 import { judgeStatus } from '../../../operator/plan/status/index.ts';
 import { createArmedChecks } from '../../support/armed-checks.ts';
-import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
+import { createRestartingCluster, type FakeCluster } from '../fake-cluster/index.ts';
 import { assertReached, playActionsAndGates, type Reached } from './actions-and-gates.ts';
 import { checkBrokenStable, isStableBroken, trackEditAtZero } from './broken-stable.ts';
-import { type AssertPromise, promisesOf } from './fleet-report.ts';
 import { playLag } from './lag.ts';
+import { type AssertPromise, promisesOf } from './promise-report.ts';
 import { type Random, seeded } from './random.ts';
 import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import type { Script } from './script.ts';
@@ -155,20 +155,20 @@ async function playStory(
     }));
   };
   const waves = chooseWaves(() => 0);
-  const fleet = createFleet(kind, waves, script, randomBelow);
-  playLag(fleet, script);
-  const assertPromise = promisesOf(fleet);
+  const fake = createTestApp(kind, waves, script, randomBelow);
+  playLag(fake, script);
+  const assertPromise = promisesOf(fake);
 
   const faults: Faults = { isDisturbed: false, wasDependencyAway: false };
-  installPodChecks(fleet, faults, assertPromise);
-  installPlanChecks(fleet, faults, assertPromise);
+  installPodChecks(fake, faults, assertPromise);
+  installPlanChecks(fake, faults, assertPromise);
 
-  fleet.reconcile();
-  await fleet.runs(5 + (fleet.app.probe?.periodSeconds ?? 0));
+  fake.reconcile();
+  await fake.runs(5 + (fake.app.probe?.periodSeconds ?? 0));
   const actions =
-    reached && playActionsAndGates(fleet, script, actionRandom, assertPromise, reached);
-  const endRefusals = refusesWrites ? playRefusedWrites(fleet, script) : null;
-  fleet.app.startsInMs = script.value('startsInMs', () => 1_000 * randomBelow(9));
+    reached && playActionsAndGates(fake, script, actionRandom, assertPromise, reached);
+  const endRefusals = refusesWrites ? playRefusedWrites(fake, script) : null;
+  fake.app.startsInMs = script.value('startsInMs', () => 1_000 * randomBelow(9));
   const happenings = HAPPENINGS.filter((it) => !refusesWrites || !OBSTACLES.has(it));
   let edits = 0;
   let isScaling = false;
@@ -180,75 +180,75 @@ async function playStory(
       ? actionRandom.pick(['edit', 'wait', 'wait'] as const)
       : (happenings[randomBelow(happenings.length)] ?? 'wait');
   };
-  for (const happening of script.events(fleet, 25, drawHappening)) {
-    fleet.log(`> ${happening}`);
+  for (const happening of script.events(fake, 25, drawHappening)) {
+    fake.log(`> ${happening}`);
     switch (happening) {
       case 'edit':
-        fleet.text = `good ${++edits}`;
+        fake.text = `good ${++edits}`;
         break;
       case 'bad':
       case 'slow':
-        fleet.text = `${happening} ${++edits}`;
+        fake.text = `${happening} ${++edits}`;
         break;
       case 'back':
-        fleet.text = 'good 0';
+        fake.text = 'good 0';
         break;
       case 'renew':
       case 'rubbish':
-        if (fleet.secret !== null) fleet.secret = `${happening} ${++edits}`;
+        if (fake.secret !== null) fake.secret = `${happening} ${++edits}`;
         break;
       case 'applied again':
         // The policy is recreated. It loses its status, but the stable copy still exists.
-        fleet.bootable = fleet.progress?.stable ?? fleet.bootable;
-        fleet.progress = null;
-        fleet.takeOver();
+        fake.bootable = fake.progress?.stable ?? fake.bootable;
+        fake.progress = null;
+        fake.takeOver();
         break;
       case 'kill': {
-        const pod = script.pick('pod', fleet.pods, randomBelow);
+        const pod = script.pick('pod', fake.pods, randomBelow);
         faults.isDisturbed = true;
-        if (pod) fleet.change(pod.uid, { terminating: true });
+        if (pod) fake.change(pod.uid, { terminating: true });
         break;
       }
       case 'scale':
         faults.isDisturbed = true;
-        fleet.workload = {
-          ...fleet.workload,
+        fake.workload = {
+          ...fake.workload,
           wanted: script.value('replicas', () => randomBelow(9)),
         };
         break;
       case 'die':
-        fleet.reconcile(true);
-        fleet.takeOver(script.value('isCaughtUp', () => takeoverBelow(2) === 0));
+        fake.reconcile(true);
+        fake.takeOver(script.value('isCaughtUp', () => takeoverBelow(2) === 0));
         break;
       case 'leader':
         // New pods appear late, so the next leader may not yet see pods that already hold a slot.
-        fleet.cluster.lateMs = script.value('podsLateMs', () => 1_000 * takeoverBelow(5));
-        await fleet.runs(script.value('delaySeconds', () => takeoverBelow(4)));
-        fleet.takeOver(script.value('isCaughtUp', () => takeoverBelow(2) === 0));
-        fleet.cluster.lateMs = 0;
+        fake.cluster.lateMs = script.value('podsLateMs', () => 1_000 * takeoverBelow(5));
+        await fake.runs(script.value('delaySeconds', () => takeoverBelow(4)));
+        fake.takeOver(script.value('isCaughtUp', () => takeoverBelow(2) === 0));
+        fake.cluster.lateMs = 0;
         break;
       case 'webhook':
-        fleet.cluster.webhook = fleet.cluster.webhook === 'answers' ? 'unreachable' : 'answers';
+        fake.cluster.webhook = fake.cluster.webhook === 'answers' ? 'unreachable' : 'answers';
         break;
       case 'quota':
-        fleet.cluster.quota = !fleet.cluster.quota;
+        fake.cluster.quota = !fake.cluster.quota;
         break;
       case 'node':
-        fleet.cluster.node = !fleet.cluster.node;
+        fake.cluster.node = !fake.cluster.node;
         break;
       case 'dependency':
         faults.isDisturbed = true;
-        fleet.app.dependency = !fleet.app.dependency;
+        fake.app.dependency = !fake.app.dependency;
         break;
       case 'budget':
-        fleet.cluster.minAvailable =
-          fleet.cluster.minAvailable === null
+        fake.cluster.minAvailable =
+          fake.cluster.minAvailable === null
             ? script.value('minAvailable', () => randomBelow(9))
             : null;
         break;
       case 'waves':
-        fleet.policy = {
-          ...fleet.policy,
+        fake.policy = {
+          ...fake.policy,
           waves: chooseWaves(() => randomBelow(WAVES.length)),
           maxUnavailable: script.value('maxUnavailable', () => `${1 + randomBelow(99)}%` as const),
         };
@@ -257,7 +257,7 @@ async function playStory(
         isScaling = !isScaling;
         break;
       case 'freeze':
-        fleet.freeze = fleet.freeze === null ? 'the namespace is frozen' : null;
+        fake.freeze = fake.freeze === null ? 'the namespace is frozen' : null;
         break;
       case 'wait':
         break;
@@ -267,57 +267,57 @@ async function playStory(
       faults.isDisturbed ||= isScaling;
       if (isScaling) {
         const added = script.thisSecond('add', () => randomBelow(3) - 1 || null) ?? 0;
-        fleet.workload = { ...fleet.workload, wanted: Math.max(1, fleet.workload.wanted + added) };
+        fake.workload = { ...fake.workload, wanted: Math.max(1, fake.workload.wanted + added) };
       }
-      await fleet.runs(Math.min(5, seconds));
+      await fake.runs(Math.min(5, seconds));
     }
   }
 
   endRefusals?.();
-  await checkRecovery(fleet, script, actions, actionRandom, assertPromise);
+  await checkRecovery(fake, script, actions, actionRandom, assertPromise);
 }
 
-function createFleet(
+function createTestApp(
   kind: Kind,
   waves: Policy['waves'],
   script: Script,
   randomBelow: Random['below'],
-): Fleet {
+): FakeCluster {
   const policy = {
     waves,
     maxUnavailable: script.value('maxUnavailable', () => `${1 + randomBelow(99)}%` as const),
     timeoutMs: 10_000,
   } as const;
-  const fleet = createRestartingFleet(
+  const fake = createRestartingCluster(
     script.value('replicas', () => 1 + randomBelow(8)),
     'good 0',
     kind === 'StatefulSet' ? kind : 'Deployment',
     policy,
   );
   if (kind === 'Deployment without a surge')
-    fleet.workload = {
-      ...fleet.workload,
+    fake.workload = {
+      ...fake.workload,
       surge: 0,
       unavailable: script.value('unavailable', () => 1 + randomBelow(4)),
     };
-  fleet.app.endsAlone = script.value('endsAlone', () => randomBelow(2) === 0);
+  fake.app.endsAlone = script.value('endsAlone', () => randomBelow(2) === 0);
   const minReadyMs = script.optional('minReadyMs', () =>
     randomBelow(3) === 0 ? 1_000 * randomBelow(20) : null,
   );
-  if (minReadyMs !== null) fleet.workload = { ...fleet.workload, minReadyMs };
+  if (minReadyMs !== null) fake.workload = { ...fake.workload, minReadyMs };
   // Kubernetes tells times in whole seconds, and nodes have clocks of their own.
-  fleet.now += script.value('clockOffsetMs', () => randomBelow(1_000));
+  fake.now += script.value('clockOffsetMs', () => randomBelow(1_000));
   const drawAheadMs = () => (randomBelow(2) === 0 ? randomBelow(60_000) - 30_000 : null);
-  fleet.cluster.nodesAheadMs = script.optional('nodesAheadMs', drawAheadMs) ?? 0;
-  fleet.cluster.serverAheadMs = script.optional('serverAheadMs', drawAheadMs) ?? 0;
+  fake.cluster.nodesAheadMs = script.optional('nodesAheadMs', drawAheadMs) ?? 0;
+  fake.cluster.serverAheadMs = script.optional('serverAheadMs', drawAheadMs) ?? 0;
   // A machine renews a Secret that the apps read as they start.
-  if (script.value('hasSecret', () => randomBelow(2) === 0)) fleet.secret = 'p0';
-  fleet.policy = {
-    ...fleet.policy,
-    trigger: { ...fleet.policy.trigger, renewalIntervalMs: 20_000 },
+  if (script.value('hasSecret', () => randomBelow(2) === 0)) fake.secret = 'p0';
+  fake.policy = {
+    ...fake.policy,
+    trigger: { ...fake.policy.trigger, renewalIntervalMs: 20_000 },
   };
-  fleet.app.fits = (_, secret) => secret?.includes('rubbish') !== true;
-  return fleet;
+  fake.app.fits = (_, secret) => secret?.includes('rubbish') !== true;
+  return fake;
 }
 
 type Faults = {
@@ -328,19 +328,19 @@ type Faults = {
 };
 
 /** After each second, checks how far a revision has spread and how many pods are serving (I1). */
-function installPodChecks(fleet: Fleet, faults: Faults, assertPromise: AssertPromise): void {
+function installPodChecks(fake: FakeCluster, faults: Faults, assertPromise: AssertPromise): void {
   const seen = new Set<string>();
   const checks = [
-    checkBrokenStable(fleet, assertPromise),
-    checkDetachedPods(fleet, assertPromise),
-    checkBadContent(fleet, faults, assertPromise),
-    checkEnoughServe(fleet, faults, assertPromise),
+    checkBrokenStable(fake, assertPromise),
+    checkDetachedPods(fake, assertPromise),
+    checkBadContent(fake, faults, assertPromise),
+    checkEnoughServe(fake, faults, assertPromise),
   ];
-  const isEditAtZero = trackEditAtZero(fleet);
-  fleet.check = () => {
-    faults.wasDependencyAway = !fleet.app.dependency;
+  const isEditAtZero = trackEditAtZero(fake);
+  fake.check = () => {
+    faults.wasDependencyAway = !fake.app.dependency;
     for (const check of checks) check();
-    const { progress, pods, workload } = fleet;
+    const { progress, pods, workload } = fake;
     if (progress === null) return;
     const { candidate, stable } = progress;
     const upTo = progress.waves.at(-1)?.upTo;
@@ -352,10 +352,10 @@ function installPodChecks(fleet: Fleet, faults: Faults, assertPromise: AssertPro
     if (
       !isEditAtZero() &&
       candidate !== stable &&
-      fresh.some((pod) => fleet.revisionOf(pod) === candidate)
+      fresh.some((pod) => fake.revisionOf(pod) === candidate)
     )
       assertPromise(
-        inWave.filter((pod) => fleet.revisionOf(pod) === candidate).length <=
+        inWave.filter((pod) => fake.revisionOf(pod) === candidate).length <=
           (upTo === undefined ? 0 : countReached(upTo, workload.wanted)),
         'no pod gets the candidate beyond the open wave (I1)',
       );
@@ -366,11 +366,15 @@ function installPodChecks(fleet: Fleet, faults: Faults, assertPromise: AssertPro
  * Judges each new pod that has bad content. A pod without a pin reads the sources itself, so it
  * does not count.
  */
-function checkBadContent(fleet: Fleet, faults: Faults, assertPromise: AssertPromise): () => void {
+function checkBadContent(
+  fake: FakeCluster,
+  faults: Faults,
+  assertPromise: AssertPromise,
+): () => void {
   /** Revisions and Secrets that go to all new pods, as without us. */
   const unguarded = new Set<string | null | undefined>();
   const unguard = (revision: string | null = null) =>
-    unguarded.add(revision).add(fleet.contents.get(revision ?? '')?.secret);
+    unguarded.add(revision).add(fake.contents.get(revision ?? '')?.secret);
   const judged = new Set<string>();
   const counted = new Set<string>();
   /** Each content counts once as armed, and once as excused, however many pods get it. */
@@ -382,27 +386,27 @@ function checkBadContent(fleet: Fleet, faults: Faults, assertPromise: AssertProm
     if (!counted.has(`${content} ${isArmed}`)) armed.count(rule, isArmed);
     counted.add(`${content} ${isArmed}`);
   };
-  const secretOf = ({ uid }: Pod) => fleet.startedWith.get(uid) ?? '';
+  const secretOf = ({ uid }: Pod) => fake.startedWith.get(uid) ?? '';
   const hasBadSecret = (pod: Pod) => secretOf(pod).includes('rubbish');
   return () => {
-    const { progress, pods, workload } = fleet;
+    const { progress, pods, workload } = fake;
     // No pod can prove a revision at zero replicas, or if no pod has ever been Ready.
     if (workload.wanted === 0) unguard(progress?.stable);
     if (workload.wanted === 0 && progress?.isAtZero) unguard(progress.candidate);
     if (progress?.noWaves === 'NeverReady') unguard(progress.candidate);
     const bad = pods
       .filter(({ slot, terminating }) => slot !== undefined && !terminating)
-      .filter((pod) => fleet.textOf(pod).startsWith('bad') || hasBadSecret(pod));
+      .filter((pod) => fake.textOf(pod).startsWith('bad') || hasBadSecret(pod));
     for (const pod of bad.filter(({ uid }) => !judged.has(uid))) {
       judged.add(pod.uid);
-      const [revision = null, secret] = [fleet.revisionOf(pod), secretOf(pod)];
-      if (!unguarded.has(revision)) assertPromise(fleet.countOn(revision) <= 1, ONE_POD);
+      const [revision = null, secret] = [fake.revisionOf(pod), secretOf(pod)];
+      if (!unguarded.has(revision)) assertPromise(fake.countOn(revision) <= 1, ONE_POD);
       countOnce(ONE_POD, revision, !unguarded.has(revision));
       if (!hasBadSecret(pod)) continue;
       // A Secret is tried with an edit, and alone. While other pods are down, the first canary may
       // stay.
       const withSecret = bad.filter((it) => secretOf(it) === secret);
-      const isSecondTarget = withSecret.some((it) => fleet.revisionOf(it) !== revision);
+      const isSecondTarget = withSecret.some((it) => fake.revisionOf(it) !== revision);
       const isArmed = !unguarded.has(secret) && !(faults.isDisturbed && isSecondTarget);
       if (isArmed) assertPromise(withSecret.length <= 1, ONE_RENEWED_POD);
       countOnce(ONE_RENEWED_POD, secret, isArmed);
@@ -410,15 +414,19 @@ function checkBadContent(fleet: Fleet, faults: Faults, assertPromise: AssertProm
   };
 }
 
-function checkEnoughServe(fleet: Fleet, faults: Faults, assertPromise: AssertPromise): () => void {
-  let before = fleet.serving;
+function checkEnoughServe(
+  fake: FakeCluster,
+  faults: Faults,
+  assertPromise: AssertPromise,
+): () => void {
+  let before = fake.serving;
   return () => {
-    const { pods, serving, workload, policy } = fleet;
+    const { pods, serving, workload, policy } = fake;
     const { owner, wanted } = workload;
     // A pod without a pin reads a bad edit at once.
     const hasReadBadEdit = (pod: Pod) =>
       pod.slot === undefined &&
-      (pod.readySince === undefined || fleet.down.has(pod.uid)) &&
+      (pod.readySince === undefined || fake.down.has(pod.uid)) &&
       before.some(({ uid }) => uid === pod.uid);
     faults.isDisturbed ||= pods.some(hasReadBadEdit);
     const away =
@@ -432,90 +440,90 @@ function checkEnoughServe(fleet: Fleet, faults: Faults, assertPromise: AssertPro
 }
 
 /** After each reconcile, checks the status (I13) and how many Ready pods were removed (I15). */
-function installPlanChecks(fleet: Fleet, faults: Faults, assertPromise: AssertPromise): void {
+function installPlanChecks(fake: FakeCluster, faults: Faults, assertPromise: AssertPromise): void {
   /** When the operator took a Ready pod away, each time. A detached pod still serves. */
   const taken: number[] = [];
-  const countRelieved = trackDetached(fleet, faults);
-  fleet.checkPlan = (situation, { progress }, podsBefore) => {
-    const falseStatus = findFalseStatus(fleet, situation, progress, podsBefore);
+  const countRelieved = trackDetached(fake, faults);
+  fake.checkPlan = (situation, { progress }, podsBefore) => {
+    const falseStatus = findFalseStatus(fake, situation, progress, podsBefore);
     assertPromise(falseStatus === null, 'the status is true (I13)', falseStatus ?? '');
     const lost =
       podsBefore.filter(({ readySince, terminating }) => readySince !== undefined && !terminating)
-        .length - fleet.ready.length;
+        .length - fake.ready.length;
     const relieved = countRelieved();
     if (lost === 0) return;
     // Use the API server's clock and whole seconds, to compare with the creation times of pods.
     taken.push(
       ...Array<number>(lost).fill(
-        Math.floor((fleet.now + fleet.cluster.serverAheadMs) / 1000) * 1000,
+        Math.floor((fake.now + fake.cluster.serverAheadMs) / 1000) * 1000,
       ),
     );
     // A rollback ends a detached pod when its successor serves, even beside broken pods.
     if (!armed.count(FEW_TAKEN, progress.candidate !== null || lost !== relieved)) return;
-    const serving = listSeemingToServe(fleet, faults);
+    const serving = listSeemingToServe(fake, faults);
     const away = countWithoutSuccessor(taken, serving);
-    const { wanted, owner } = fleet.workload;
+    const { wanted, owner } = fake.workload;
     const max =
-      owner.kind === 'StatefulSet' ? 1 : allowedUnavailable(fleet.policy.maxUnavailable, wanted);
+      owner.kind === 'StatefulSet' ? 1 : allowedUnavailable(fake.policy.maxUnavailable, wanted);
     assertPromise(away <= max || serving.length >= wanted - max, FEW_TAKEN, `it has taken ${away}`);
   };
 }
 
 /** Ends the faults. The fleet must then settle on stable, and a good edit must reach all pods. */
 async function checkRecovery(
-  fleet: Fleet,
+  fake: FakeCluster,
   script: Script,
   actions: ReturnType<typeof playActionsAndGates> | null,
   actionRandom: Random,
   assertPromise: AssertPromise,
 ): Promise<void> {
-  fleet.log('> rest');
+  fake.log('> rest');
   let gateResult = actions
     ? script.value('lastGateResult', () =>
         actionRandom.pick(['pass', 'fail', 'no answer'] as const),
       )
     : 'pass';
   actions?.calmDown(gateResult);
-  const isUndoOpen = fleet.requests.some(({ kind }) => kind === 'goTo');
-  if (fleet.secret !== null) fleet.secret = 'last';
-  Object.assign(fleet.cluster, {
+  const isUndoOpen = fake.requests.some(({ kind }) => kind === 'goTo');
+  if (fake.secret !== null) fake.secret = 'last';
+  Object.assign(fake.cluster, {
     webhook: 'answers',
     quota: false,
     node: true,
     minAvailable: null,
   });
-  fleet.app.dependency = true;
-  fleet.freeze = null;
-  if (fleet.workload.wanted === 0) fleet.workload = { ...fleet.workload, wanted: 2 };
+  fake.app.dependency = true;
+  fake.freeze = null;
+  if (fake.workload.wanted === 0) fake.workload = { ...fake.workload, wanted: 2 };
   // Pods that started without a pin get one from a rollout, or else from `kubectl reload pin`.
-  fleet.isPinning = true;
-  await settle(fleet);
+  fake.isPinning = true;
+  await settle(fake);
   // A rollout that has lost its canaries, or cannot roll back, waits for a person to fix the
   // config.
   if (
-    fleet.progress?.candidate != null &&
-    fleet.progress.phase === 'Degraded' &&
-    /waiting for you|after a fix/.test(fleet.message)
+    fake.progress?.candidate != null &&
+    fake.progress.phase === 'Degraded' &&
+    /waiting for you|after a fix/.test(fake.message)
   ) {
-    fleet.text = 'good again';
-    await settle(fleet);
+    fake.text = 'good again';
+    await settle(fake);
   }
   // Bad config can become stable at zero replicas. A renewal is then tried again until it is
   // mended. The last pods that serve are not replaced by crashing ones either (I15), and the status
   // says so.
-  const waitsForPods = fleet.progress?.reasons.some(
+  const waitsForPods = fake.progress?.reasons.some(
     ({ reason }) => reason === 'PodsWait' || reason === 'PodsBehind',
   );
-  const isRenewalDue = fleet.contents.get(fleet.progress?.stable ?? '')?.secret !== fleet.secret;
-  if (isStableBroken(fleet) && (isRenewalDue || waitsForPods)) {
+  const isRenewalDue = fake.contents.get(fake.progress?.stable ?? '')?.secret !== fake.secret;
+  if (isStableBroken(fake) && (isRenewalDue || waitsForPods)) {
     gateResult = 'pass';
     actions?.calmDown(gateResult);
-    Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
-    fleet.text = 'good and mended';
-    await settle(fleet);
+    Object.assign(fake.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
+    fake.text = 'good and mended';
+    await settle(fake);
   }
-  assertPromise(fleet.requests.length === 0, 'every request is answered');
-  const { progress } = fleet;
+  assertPromise(fake.requests.length === 0, 'every request is answered');
+  const { progress } = fake;
   assertPromise(
     progress !== null &&
       progress.candidate === null &&
@@ -523,50 +531,47 @@ async function checkRecovery(
     'every rollout ends (I14)',
   );
   assertPromise(
-    fleet.countOn(progress?.stable ?? null) === fleet.workload.wanted,
+    fake.countOn(progress?.stable ?? null) === fake.workload.wanted,
     'all pods are on stable (I5)',
   );
-  assertPromise(fleet.pods.length === fleet.workload.wanted, 'no pod is left behind (I5)');
+  assertPromise(fake.pods.length === fake.workload.wanted, 'no pod is left behind (I5)');
   // A renewal is judged like an edit, so the last Secret may rightly be refused for these reasons.
   const acceptableReasons = [
     ...(gateResult === 'fail' ? ['GateFailed'] : []),
     ...(gateResult === 'no answer' ? ['DeadlineExceeded'] : []),
-    ...(seemsToStartLate(fleet) ? ['PodNotReady'] : []),
+    ...(seemsToStartLate(fake) ? ['PodNotReady'] : []),
   ];
   // With `onFailure: Pause`, the person aborts after such a failure.
-  if (acceptableReasons.length > 0 && fleet.policy.onFailure === 'Pause')
+  if (acceptableReasons.length > 0 && fake.policy.onFailure === 'Pause')
     acceptableReasons.push('Aborted');
   if (isUndoOpen) acceptableReasons.push('Undone');
-  const refusals = findRefusalsOfLastSecret(fleet);
+  const refusals = findRefusalsOfLastSecret(fake);
   assertPromise(
-    haveAllLastSecret(fleet) || refusals.some((reason) => acceptableReasons.includes(reason)),
+    haveAllLastSecret(fake) || refusals.some((reason) => acceptableReasons.includes(reason)),
     'all pods started with the latest renewal',
     refusals.join(),
   );
-  const logLength = fleet.logEntries.length;
-  fleet.takeOver();
-  await fleet.runs(60);
-  assertPromise(fleet.logEntries.length === logLength, 'another leader replaces no pod (I7)');
-  Object.assign(fleet.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
+  const logLength = fake.logEntries.length;
+  fake.takeOver();
+  await fake.runs(60);
+  assertPromise(fake.logEntries.length === logLength, 'another leader replaces no pod (I7)');
+  Object.assign(fake.cluster, { nodesAheadMs: 0, serverAheadMs: 0 });
   actions?.calmDown('pass');
-  fleet.text = 'good at last';
+  fake.text = 'good at last';
   const hasReachedAll = () =>
-    fleet.with(fleet.text) === fleet.workload.wanted && haveAllLastSecret(fleet);
-  await fleet.runs(
-    900 * sizeFactor(fleet),
-    () => fleet.progress?.outcome !== null && hasReachedAll(),
-  );
+    fake.with(fake.text) === fake.workload.wanted && haveAllLastSecret(fake);
+  await fake.runs(900 * sizeFactor(fake), () => fake.progress?.outcome !== null && hasReachedAll());
   assertPromise(
     hasReachedAll(),
     'without disturbances, a good edit reaches all pods, with the latest Secret',
   );
 }
 
-function haveAllLastSecret({ pods, startedWith, secret }: Fleet): boolean {
+function haveAllLastSecret({ pods, startedWith, secret }: FakeCluster): boolean {
   return pods.every(({ uid }) => startedWith.get(uid) === secret);
 }
 
-function findRefusalsOfLastSecret({ progress, contents, secret }: Fleet): readonly string[] {
+function findRefusalsOfLastSecret({ progress, contents, secret }: FakeCluster): readonly string[] {
   if (progress === null || progress.phase === 'Healthy') return [];
   return progress.quarantined
     .filter(({ revision }) => contents.get(revision)?.secret === secret)
@@ -574,7 +579,7 @@ function findRefusalsOfLastSecret({ progress, contents, secret }: Fleet): readon
 }
 
 /** If both clocks are behind the operator's, a new pod seems to have used up its timeout. */
-function seemsToStartLate({ cluster, app, policy }: Fleet): boolean {
+function seemsToStartLate({ cluster, app, policy }: FakeCluster): boolean {
   const lostMs = -Math.max(cluster.nodesAheadMs, cluster.serverAheadMs);
   const roundingMs = 1_000;
   const probeMs = 1_000 * (app.probe?.periodSeconds ?? 0);
@@ -591,16 +596,16 @@ const QUIET_MS = 60_000;
 const SETTLE_SECONDS = 2_100;
 
 /** The time limits are for 8 pods. The autoscaler may add more, which go one at a time. */
-function sizeFactor({ workload }: Fleet): number {
+function sizeFactor({ workload }: FakeCluster): number {
   return Math.max(1, workload.wanted / 8);
 }
 
 /** Plays until nothing happens any more: no change for a minute, and no timer of the planner. */
-async function settle(fleet: Fleet): Promise<void> {
-  const startedAt = fleet.now;
-  await fleet.runs(SETTLE_SECONDS * sizeFactor(fleet), () => {
-    const changedAt = Math.max(startedAt, fleet.logEntries.at(-1)?.at ?? 0);
-    return fleet.now > changedAt + QUIET_MS && fleet.last?.wakeAt === null;
+async function settle(fake: FakeCluster): Promise<void> {
+  const startedAt = fake.now;
+  await fake.runs(SETTLE_SECONDS * sizeFactor(fake), () => {
+    const changedAt = Math.max(startedAt, fake.logEntries.at(-1)?.at ?? 0);
+    return fake.now > changedAt + QUIET_MS && fake.last?.wakeAt === null;
   });
 }
 
@@ -609,7 +614,7 @@ async function settle(fleet: Fleet): Promise<void> {
  * terminating pods. Describes the first false claim, or returns null.
  */
 function findFalseStatus(
-  fleet: Fleet,
+  fake: FakeCluster,
   situation: Situation,
   progress: Progress,
   pods: readonly Pod[],
@@ -636,20 +641,20 @@ function findFalseStatus(
   const ready = serving.filter(
     ({ readySince, slot }) => readySince !== undefined && slot !== undefined,
   );
-  const stable = fleet.contents.get(progress.stable ?? '')?.text;
-  const other = ready.find((pod) => fleet.revisionOf(pod) !== progress.stable);
+  const stable = fake.contents.get(progress.stable ?? '')?.text;
+  const other = ready.find((pod) => fake.revisionOf(pod) !== progress.stable);
   if (phase === 'Healthy' && other !== undefined)
-    return `it is Healthy while ${other.name} serves ${fleet.revisionOf(other)}`;
+    return `it is Healthy while ${other.name} serves ${fake.revisionOf(other)}`;
   const awaitsPods =
-    fleet.workload.wanted === 0 && progress.reasons[0]?.reason === 'AwaitingScaleUp';
-  const textOfNextPod = awaitsPods ? fleet.contents.get(progress.candidate ?? '')?.text : stable;
-  if (phase === 'Healthy' && fleet.text !== textOfNextPod)
-    return `it is Healthy on ${stable}, and the source says ${fleet.text}`;
+    fake.workload.wanted === 0 && progress.reasons[0]?.reason === 'AwaitingScaleUp';
+  const textOfNextPod = awaitsPods ? fake.contents.get(progress.candidate ?? '')?.text : stable;
+  if (phase === 'Healthy' && fake.text !== textOfNextPod)
+    return `it is Healthy on ${stable}, and the source says ${fake.text}`;
   const failed = progress.quarantined.findLast(
     ({ rollout }) => rollout === progress.rollout,
   )?.revision;
   const hasReturned = progress.outcome === 'RolledBack' && situation.progress?.outcome === null;
-  const left = ready.find((pod) => failed !== progress.stable && fleet.revisionOf(pod) === failed);
+  const left = ready.find((pod) => failed !== progress.stable && fake.revisionOf(pod) === failed);
   return hasReturned && left !== undefined
     ? `it is RolledBack while ${left.name} serves ${failed}`
     : null;
@@ -660,7 +665,7 @@ function findFalseStatus(
  * the Ready pods count then. The same holds for a pod without a pin, which reads a bad edit by
  * itself. Any other Ready pod that is down does not count.
  */
-function listSeemingToServe({ app, down, ready }: Fleet, faults: Faults): readonly Pod[] {
+function listSeemingToServe({ app, down, ready }: FakeCluster, faults: Faults): readonly Pod[] {
   if (!app.dependency || faults.wasDependencyAway) return ready;
   return ready.filter(({ uid, slot }) => !down.has(uid) || slot === undefined);
 }
@@ -679,17 +684,17 @@ function countWithoutSuccessor(taken: readonly number[], serving: readonly Pod[]
  * Returns a function for after each reconcile. It counts the detached pods that have just ended,
  * each with a Ready successor of its own.
  */
-function trackDetached(fleet: Fleet, faults: Faults): () => number {
+function trackDetached(fake: FakeCluster, faults: Faults): () => number {
   /** By detached pod: the pods that cannot be its successor. */
   const excluded = new Map<string, Set<string>>();
   return () => {
     let relieved = 0;
-    for (const { uid, terminating } of fleet.pods.filter(({ isDetached }) => isDetached)) {
+    for (const { uid, terminating } of fake.pods.filter(({ isDetached }) => isDetached)) {
       const others = excluded.get(uid);
-      if (!terminating && !others) excluded.set(uid, new Set(fleet.pods.map((pod) => pod.uid)));
+      if (!terminating && !others) excluded.set(uid, new Set(fake.pods.map((pod) => pod.uid)));
       if (!terminating || !others) continue;
       excluded.delete(uid);
-      const successor = listSeemingToServe(fleet, faults).find((pod) => !others.has(pod.uid));
+      const successor = listSeemingToServe(fake, faults).find((pod) => !others.has(pod.uid));
       if (successor === undefined) continue;
       for (const uids of excluded.values()) uids.add(successor.uid);
       relieved++;

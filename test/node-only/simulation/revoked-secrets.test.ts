@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createRestartingFleet, type Fleet } from '../fleet/index.ts';
+import { createRestartingCluster, type FakeCluster } from '../fake-cluster/index.ts';
 import { seeded } from './random.ts';
 
 const SEEDS = Array.from({ length: 30 }, (_, i) => i + 1);
@@ -15,80 +15,83 @@ for (const kind of ['Deployment', 'StatefulSet'] as const)
   });
 
 test('while a Secret is deleted, not even a pod that missed its pin and fails is replaced', async () => {
-  const fleet = await aLeakingFleet('Deployment', 3);
-  fleet.cluster.webhook = 'unreachable';
-  fleet.drain(fleet.pods[0]?.uid ?? '');
-  await fleet.runs(5);
-  fleet.cluster.webhook = 'answers';
-  fleet.app.stuck.add(fleet.pods.at(-1)?.uid ?? '');
-  revokeStable(fleet);
-  fleet.source = { kind: 'held', reason: 'SourceMissing', message: 'Secret db does not exist' };
-  await fleet.runs(600);
-  assert.equal(fleet.controller.made, 4);
+  const fake = await aLeakingCluster('Deployment', 3);
+  fake.cluster.webhook = 'unreachable';
+  fake.drain(fake.pods[0]?.uid ?? '');
+  await fake.runs(5);
+  fake.cluster.webhook = 'answers';
+  fake.app.stuck.add(fake.pods.at(-1)?.uid ?? '');
+  revokeStable(fake);
+  fake.source = { kind: 'held', reason: 'SourceMissing', message: 'Secret db does not exist' };
+  await fake.runs(600);
+  assert.equal(fake.controller.made, 4);
 });
 
 test('a pod that got the live Secret is replaced once if the old value is written back', async () => {
-  const fleet = await aLeakingFleet('Deployment', 3);
-  revokeStable(fleet);
-  fleet.freeze = 'a sale';
-  fleet.secret = 'rotated';
-  await fleet.runs(90);
-  fleet.drain(fleet.serving.at(-1)?.uid ?? '');
-  await fleet.runs(600);
-  const values = () => fleet.serving.map(({ uid }) => fleet.startedWith.get(uid));
+  const fake = await aLeakingCluster('Deployment', 3);
+  revokeStable(fake);
+  fake.freeze = 'a sale';
+  fake.secret = 'rotated';
+  await fake.runs(90);
+  fake.drain(fake.serving.at(-1)?.uid ?? '');
+  await fake.runs(600);
+  const values = () => fake.serving.map(({ uid }) => fake.startedWith.get(uid));
   assert.deepEqual(values(), ['leaked', 'leaked', 'rotated']);
 
-  fleet.revoked = [];
-  fleet.freeze = null;
-  fleet.secret = 'leaked';
-  await fleet.runs(600);
+  fake.revoked = [];
+  fake.freeze = null;
+  fake.secret = 'leaked';
+  await fake.runs(600);
   assert.deepEqual(values(), ['leaked', 'leaked', 'leaked']);
-  assert.equal(fleet.controller.made, 5);
+  assert.equal(fake.controller.made, 5);
 });
 
 async function playStory(kind: 'Deployment' | 'StatefulSet', seed: number): Promise<void> {
   const random = seeded(seed);
   const replicas = 2 + random.below(5);
-  const fleet = await aLeakingFleet(kind, replicas);
-  const describe = () => `seed ${seed}:\n${fleet.logEntries.map(({ what }) => what).join('\n')}`;
-  revokeStable(fleet);
-  fleet.secret = 'rubbish';
-  await fleet.runs(90);
-  assert.match(fleet.message, /not rolled back.*Secret db is revoked/, describe());
-  assert.ok(fleet.serving.length >= replicas - 1, describe());
+  const fake = await aLeakingCluster(kind, replicas);
+  const describe = () => `seed ${seed}:\n${fake.logEntries.map(({ what }) => what).join('\n')}`;
+  revokeStable(fake);
+  fake.secret = 'rubbish';
+  await fake.runs(90);
+  assert.match(fake.message, /not rolled back.*Secret db is revoked/, describe());
+  assert.ok(fake.serving.length >= replicas - 1, describe());
 
   for (let step = 2; step < 6; step++) {
     random.pick([
-      () => fleet.drain(random.pick(fleet.pods).uid),
-      () => fleet.takeOver(),
-      () => fleet.say({ abort: { by: 'alice', reason: null } }),
-      () => fleet.release(`v1#${step}`),
-      () => fleet.release('v1'),
-      () => void (fleet.text = `good ${step}`),
-      () => void (fleet.secret = `rubbish ${step}`),
+      () => fake.drain(random.pick(fake.pods).uid),
+      () => fake.takeOver(),
+      () => fake.say({ abort: { by: 'alice', reason: null } }),
+      () => fake.release(`v1#${step}`),
+      () => fake.release('v1'),
+      () => void (fake.text = `good ${step}`),
+      () => void (fake.secret = `rubbish ${step}`),
     ])();
-    await fleet.runs(1 + random.below(60));
+    await fake.runs(1 + random.below(60));
   }
 
-  fleet.secret = 'rotated';
+  fake.secret = 'rotated';
   const countRotated = () =>
-    fleet.serving.filter(({ uid }) => fleet.startedWith.get(uid) === 'rotated').length;
-  const isDone = () => fleet.progress?.phase === 'Healthy' && countRotated() === replicas;
-  assert.ok(await fleet.runs(900, isDone), describe());
-  const withLeaked = [...fleet.startedWith.values()].filter((it) => it === 'leaked');
+    fake.serving.filter(({ uid }) => fake.startedWith.get(uid) === 'rotated').length;
+  const isDone = () => fake.progress?.phase === 'Healthy' && countRotated() === replicas;
+  assert.ok(await fake.runs(900, isDone), describe());
+  const withLeaked = [...fake.startedWith.values()].filter((it) => it === 'leaked');
   assert.equal(withLeaked.length, replicas, describe());
 }
 
-async function aLeakingFleet(kind: 'Deployment' | 'StatefulSet', replicas: number): Promise<Fleet> {
-  const fleet = createRestartingFleet(replicas, 'good 1', kind);
-  fleet.secret = 'leaked';
-  fleet.app.fits = (_, secret) => secret?.includes('rubbish') !== true;
-  fleet.reconcile();
-  await fleet.runs(20);
-  return fleet;
+async function aLeakingCluster(
+  kind: 'Deployment' | 'StatefulSet',
+  replicas: number,
+): Promise<FakeCluster> {
+  const fake = createRestartingCluster(replicas, 'good 1', kind);
+  fake.secret = 'leaked';
+  fake.app.fits = (_, secret) => secret?.includes('rubbish') !== true;
+  fake.reconcile();
+  await fake.runs(20);
+  return fake;
 }
 
-function revokeStable(fleet: Fleet): void {
-  const digest = fleet.contents.get(fleet.progress?.stable ?? '')?.sources[1]?.digest ?? '';
-  fleet.revoked = [{ name: 'db', digest }];
+function revokeStable(fake: FakeCluster): void {
+  const digest = fake.contents.get(fake.progress?.stable ?? '')?.sources[1]?.digest ?? '';
+  fake.revoked = [{ name: 'db', digest }];
 }

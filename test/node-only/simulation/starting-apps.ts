@@ -1,7 +1,7 @@
 /** Apps that cannot reload while they start (I28). */
 
-import type { Fleet } from '../fleet/index.ts';
-import type { AssertPromise } from './fleet-report.ts';
+import type { FakeCluster } from '../fake-cluster/index.ts';
+import type { AssertPromise } from './promise-report.ts';
 import { seeded } from './random.ts';
 
 export const SPARES_STARTS = 'our trigger ends no app that is starting (I28)';
@@ -13,6 +13,9 @@ export function drawHandlerDelayMs(seed: number): number {
 }
 
 /** For the in-memory fleet: returns a check to run after each second. */
-export function checkStartingApps({ endedByTrigger }: Fleet, promise: AssertPromise): () => void {
+export function checkStartingApps(
+  { endedByTrigger }: FakeCluster,
+  promise: AssertPromise,
+): () => void {
   return () => promise(endedByTrigger.size === 0, SPARES_STARTS, [...endedByTrigger].join(', '));
 }

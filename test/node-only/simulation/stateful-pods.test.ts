@@ -4,8 +4,8 @@
  */
 
 import { test } from 'node:test';
-import { createRestartingFleet } from '../fleet/index.ts';
-import { promisesOf } from './fleet-report.ts';
+import { createRestartingCluster } from '../fake-cluster/index.ts';
+import { promisesOf } from './promise-report.ts';
 import { seeded } from './random.ts';
 import type { Script } from './script.ts';
 import { chooseSeeds, playSeeds } from './seeds.ts';
@@ -26,12 +26,12 @@ async function playStory(script: Script, kind: 'StatefulSet' | 'Deployment'): Pr
   const random = seeded(script.seed);
   const randomBelow = (limit: number) => random.pick([...Array(limit).keys()]);
   const replicas = () => script.value('replicas', () => 1 + randomBelow(5));
-  const fleet = createRestartingFleet(replicas(), 'good 0', kind);
-  fleet.harm = kind === 'StatefulSet' ? kind : 'HoldsState';
-  const assertPromise = promisesOf(fleet);
-  const { act } = fleet.driver;
-  fleet.driver = {
-    ...fleet.driver,
+  const fake = createRestartingCluster(replicas(), 'good 0', kind);
+  fake.harm = kind === 'StatefulSet' ? kind : 'HoldsState';
+  const assertPromise = promisesOf(fake);
+  const { act } = fake.driver;
+  fake.driver = {
+    ...fake.driver,
     act: (_, situation, plan) => {
       const target = situation.progress?.candidate ?? situation.progress?.stable ?? '';
       for (const { uid } of plan.restarts?.replace ?? []) {
@@ -40,33 +40,33 @@ async function playStory(script: Script, kind: 'StatefulSet' | 'Deployment'): Pr
         const lacksFix = pin?.isPinned === true && pin.on?.includes(target) === false;
         assertPromise(lacksFix, 'a pod goes only if its pin keeps the fix from it (I29)', uid);
       }
-      return act(fleet, situation, plan);
+      return act(fake, situation, plan);
     },
   };
 
-  fleet.reconcile();
-  await fleet.runs(5);
+  fake.reconcile();
+  await fake.runs(5);
   let edits = 0;
   const play: Record<(typeof HAPPENINGS)[number], () => unknown> = {
-    edit: () => (fleet.text = `good ${++edits}`),
-    bad: () => (fleet.text = `bad ${++edits}`),
-    slow: () => (fleet.text = `slow ${++edits}`),
-    back: () => (fleet.text = 'good 0'),
+    edit: () => (fake.text = `good ${++edits}`),
+    bad: () => (fake.text = `bad ${++edits}`),
+    slow: () => (fake.text = `slow ${++edits}`),
+    back: () => (fake.text = 'good 0'),
     kill: () => {
-      const pod = script.pick('pod', fleet.pods, randomBelow);
-      if (pod) fleet.change(pod.uid, { terminating: true });
+      const pod = script.pick('pod', fake.pods, randomBelow);
+      if (pod) fake.change(pod.uid, { terminating: true });
     },
-    scale: () => (fleet.workload = { ...fleet.workload, wanted: replicas() }),
-    leader: () => fleet.takeOver(),
+    scale: () => (fake.workload = { ...fake.workload, wanted: replicas() }),
+    leader: () => fake.takeOver(),
     webhook: () =>
-      (fleet.cluster.webhook = fleet.cluster.webhook === 'answers' ? 'unreachable' : 'answers'),
-    dependency: () => (fleet.app.dependency = !fleet.app.dependency),
-    pin: () => (fleet.isPinning = !fleet.isPinning),
+      (fake.cluster.webhook = fake.cluster.webhook === 'answers' ? 'unreachable' : 'answers'),
+    dependency: () => (fake.app.dependency = !fake.app.dependency),
+    pin: () => (fake.isPinning = !fake.isPinning),
     wait: () => {},
   };
-  for (const happening of script.events(fleet, 20, () => random.pick(HAPPENINGS))) {
-    fleet.log(`> ${happening}`);
+  for (const happening of script.events(fake, 20, () => random.pick(HAPPENINGS))) {
+    fake.log(`> ${happening}`);
     play[happening]();
-    await fleet.runs(script.value('seconds', () => 1 + randomBelow(90)));
+    await fake.runs(script.value('seconds', () => 1 + randomBelow(90)));
   }
 }

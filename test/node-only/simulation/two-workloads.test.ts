@@ -6,12 +6,12 @@
 import { test } from 'node:test';
 import {
   addSecondWorkload,
-  createRestartingFleet,
-  type Fleet,
+  createRestartingCluster,
+  type FakeCluster,
   type Policies,
-} from '../fleet/index.ts';
-import { promisesOf } from './fleet-report.ts';
+} from '../fake-cluster/index.ts';
 import { playLag } from './lag.ts';
+import { promisesOf } from './promise-report.ts';
 import { type Random, seeded } from './random.ts';
 import { checkDetachedPods, playRefusedWrites } from './refused-writes.ts';
 import { checkAvailability } from './release-promises.ts';
@@ -52,7 +52,7 @@ async function playStory(script: Script, policies: Policies): Promise<void> {
   }));
   const kind = script.value('kind', () => random.pick(['Deployment', 'StatefulSet'] as const));
   const replicas = script.value('replicas', () => 1 + random.below(5));
-  const web = createRestartingFleet(replicas, 'good 0', kind, {
+  const web = createRestartingCluster(replicas, 'good 0', kind, {
     waves,
     timeoutMs: 10_000,
   });
@@ -66,10 +66,10 @@ async function playStory(script: Script, policies: Policies): Promise<void> {
   await web.runs(20 + (web.app.probe?.periodSeconds ?? 0));
 
   const both = [web, api];
-  const checks = both.flatMap((fleet) => [
-    checkAvailability(fleet, promisesOf(fleet)),
-    checkDetachedPods(fleet, promisesOf(fleet)),
-    () => checkBadConfig(fleet),
+  const checks = both.flatMap((fake) => [
+    checkAvailability(fake, promisesOf(fake)),
+    checkDetachedPods(fake, promisesOf(fake)),
+    () => checkBadConfig(fake),
   ]);
   web.check = () => {
     for (const check of checks) check();
@@ -82,16 +82,16 @@ async function playStory(script: Script, policies: Policies): Promise<void> {
   web.log('> a good edit');
   web.text = 'good at last';
   await web.runs(600, () => both.every(isUpToDate));
-  for (const fleet of both)
-    promisesOf(fleet)(
-      isUpToDate(fleet),
+  for (const fake of both)
+    promisesOf(fake)(
+      isUpToDate(fake),
       'a good edit reaches both workloads, and nothing stays held (I21)',
     );
 }
 
 async function playEvents(
-  web: Fleet,
-  api: Fleet,
+  web: FakeCluster,
+  api: FakeCluster,
   policies: Policies,
   script: Script,
   random: Random,
@@ -100,11 +100,11 @@ async function playEvents(
   for (const happening of script.events(web, 10, () => random.pick(HAPPENINGS))) {
     step++;
     const one = script.value('workload', () => random.pick(['web', 'api'])) === 'web' ? web : api;
-    const release = (fleet: Fleet) => fleet.release(`${fleet === web ? 'v' : 'a'}${step}`);
+    const release = (fake: FakeCluster) => fake.release(`${fake === web ? 'v' : 'a'}${step}`);
     if (happening === 'edit' || happening.startsWith('release'))
       web.text = `${script.value('text', () => random.pick(TEXTS))} ${step}`;
     if (happening === 'release one' || happening === 'template alone') release(one);
-    if (happening === 'release both') for (const fleet of [web, api]) release(fleet);
+    if (happening === 'release both') for (const fake of [web, api]) release(fake);
     if (happening === 'drain') one.drain(script.pick('pod', one.pods, random.below)?.uid ?? '');
     if (happening === 'scale')
       one.workload = {
@@ -112,15 +112,15 @@ async function playEvents(
         wanted: script.value('replicas', () => 1 + random.below(5)),
       };
     if (happening === 'leader')
-      for (const fleet of policies === 'one policy' ? [web] : [web, api]) fleet.takeOver();
+      for (const fake of policies === 'one policy' ? [web] : [web, api]) fake.takeOver();
     web.log(`> ${happening} ${step} (${one.workload.owner.name}, ${web.text})`);
     await web.runs(script.value('seconds', () => 1 + random.below(50)));
   }
 }
 
-function checkBadConfig(fleet: Fleet): void {
-  const { app, contents, progress, pods, workload, templates } = fleet;
-  const promise = promisesOf(fleet);
+function checkBadConfig(fake: FakeCluster): void {
+  const { app, contents, progress, pods, workload, templates } = fake;
+  const promise = promisesOf(fake);
   const isBad = (text = '') => text.startsWith('bad') || !app.fits(text, null);
   promise(
     !isBad(contents.get(progress?.stable ?? '')?.text),
@@ -128,17 +128,17 @@ function checkBadConfig(fleet: Fleet): void {
   );
   // A StatefulSet may have to create pods on a new template: release-promises.ts has that rule.
   if (workload.owner.kind === 'StatefulSet' && templates.length > 1) return;
-  const badTexts = pods.map((pod) => fleet.textOf(pod)).filter(isBad);
+  const badTexts = pods.map((pod) => fake.textOf(pod)).filter(isBad);
   promise(
-    badTexts.every((text) => fleet.with(text) <= 1),
+    badTexts.every((text) => fake.with(text) <= 1),
     'config that crashes a workload reaches only one of its pods (I1)',
   );
 }
 
-function isUpToDate(fleet: Fleet): boolean {
-  const { pods, serving, workload, templates, progress } = fleet;
+function isUpToDate(fake: FakeCluster): boolean {
+  const { pods, serving, workload, templates, progress } = fake;
   const updated = serving.filter(
-    (pod) => fleet.textOf(pod) === 'good at last' && pod.templateHash === templates.at(-1)?.spec,
+    (pod) => fake.textOf(pod) === 'good at last' && pod.templateHash === templates.at(-1)?.spec,
   );
   const isUnbound = templates.every(({ bound }) => (bound?.role ?? 'rest') === 'rest');
   const hasAllPods = pods.length === workload.wanted && updated.length === workload.wanted;

@@ -4,7 +4,7 @@ import { checkScrapes } from '../../../cli/doctor/refused-scrapes.ts';
 import { followMetricsToken } from '../../../lib/http/metrics-token.ts';
 import { connect } from '../../../lib/kube/client.ts';
 import { createScrapeReporter } from '../../../operator/report/refused-scrapes.ts';
-import { makeAnew } from '../../support/fleet.ts';
+import { makeAnew } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const log = { debug() {}, info() {}, warn() {}, error() {} };

@@ -15,8 +15,8 @@ import {
 import { connect, type Kube, type KubeObject, pathIn, pathOf } from '../../../lib/kube/client.ts';
 import { connectAsAccount } from '../../support/account-client.ts';
 import { eventually } from '../../support/api-user.ts';
-import { makeAnew, makeUnlabelled } from '../../support/fleet.ts';
 import { helmTemplate, kubectl } from '../../support/kubectl.ts';
+import { makeAnew, makeUnlabelled } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const [OWN, SHOP, OUTSIDE] = ['tokens-system', 'tokens-shop', 'tokens-outside'];

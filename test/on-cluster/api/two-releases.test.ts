@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { applyDefinitions, renderAdmissionPolicies } from '../../support/definitions.ts';
-import { makeAnew } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
+import { makeAnew } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 /** A Helm release of our chart. `of` is the namespace that it manages. */

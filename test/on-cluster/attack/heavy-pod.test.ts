@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { aHeavyPodSpec, many } from '../../../lib/workloads/testing/large-pod.ts';
-import { appConfig, appFleet } from '../../support/app-fleet.ts';
-import { createFleet, makeUnlabelled } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
+import { appConfig, nodeKind } from '../../support/node-kind.ts';
+import { createTestApp, makeUnlabelled } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 import { aSource, attack, type Tenant } from './attack.ts';
 import { aDeployment, RESTRICTED } from './pods.ts';
@@ -12,7 +12,7 @@ import { aDeployment, RESTRICTED } from './pods.ts';
 const [UNLABELLED, VICTIM] = ['heavy-pod-unlabelled', 'heavy-pod-victim'];
 const PROTECT = ['fleetreload.dev/protect=true', '--overwrite'];
 const MIN_ANNOTATIONS = 5;
-const FLEET = appFleet({
+const FLEET = nodeKind({
   replicas: 1,
   waves: '[{ upTo: 100%, bake: 0s }]',
   maxUnavailable: 1,
@@ -26,7 +26,7 @@ attack(
     await makeUnlabelled(UNLABELLED);
     await kubectl(['label', 'namespace', tenant.namespace, ...PROTECT]);
     await tenant.create(aSource('web-config', { a: '1' }), aDeployment('web'));
-    const victim = await createFleet(VICTIM, FLEET, cluster, operator);
+    const victim = await createTestApp(VICTIM, FLEET, cluster, operator);
     const namespaces = [UNLABELLED, tenant.namespace];
     for (const namespace of namespaces) await create(namespace, aHeavyPod());
 

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { connect, policiesAt } from '../../../lib/kube/client.ts';
-import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { createCluster } from '../../support/cluster.ts';
 import type { Pod } from '../../support/containers.ts';
-import { createFleet } from '../../support/fleet.ts';
+import { appConfig, nodeKind } from '../../support/node-kind.ts';
 import { installOperator, USUAL_LEASE } from '../../support/operator.ts';
+import { createTestApp } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 /**
@@ -25,7 +25,7 @@ export type Neighbour = {
 };
 
 const NAMESPACE = 'neighbour';
-const FLEET = appFleet({
+const FLEET = nodeKind({
   replicas: 1,
   waves: '[{ upTo: 100%, bake: 0s }]',
   maxUnavailable: 1,
@@ -79,7 +79,7 @@ export async function findNeighbour(variable: string): Promise<Neighbour> {
 if (import.meta.main) {
   const cluster = await createCluster();
   const operator = await installOperator(cluster, USUAL_LEASE);
-  const fleet = await createFleet(NAMESPACE, FLEET, cluster, operator);
-  await fleet.serves('v1');
+  const testApp = await createTestApp(NAMESPACE, FLEET, cluster, operator);
+  await testApp.serves('v1');
   await cluster.close();
 }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { connectAsAccount } from '../../support/account-client.ts';
-import { makeUnlabelled } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { SYSTEM } from '../../support/operator.ts';
 import { podsAreLetIn } from '../../support/pods-let-in.ts';
+import { makeUnlabelled } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 import { aSource, attack } from './attack.ts';
 import { aDeployment, aTargetPod } from './pods.ts';

@@ -6,9 +6,9 @@ import { isExpired } from '../../../lib/kube/errors.ts';
 import { reflect } from '../../../lib/kube/reflector.ts';
 import { eventsOf } from '../../../lib/kube/watch-events.ts';
 import { eventually } from '../../support/api-user.ts';
-import { makeAnew } from '../../support/fleet.ts';
 import { onCluster } from '../../support/kubectl.ts';
 import { story } from '../../support/story.ts';
+import { makeAnew } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 story(

@@ -4,98 +4,98 @@
  */
 
 import assert from 'node:assert/strict';
-import { each, makeAnew, since } from '../../support/fleet.ts';
 import { isGolden } from '../../support/golden.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { nginxFleet, page } from '../../support/nginx-fleet.ts';
+import { nginxKind, page } from '../../support/nginx-kind.ts';
 import { applyOperator, helm, type Operator, SYSTEM } from '../../support/operator.ts';
 import { createRequest } from '../../support/requests.ts';
 import { storiesOf, story } from '../../support/story.ts';
+import { each, makeAnew, since } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const WAVES = [
   { upTo: 1, bake: '2s' },
   { upTo: '100%', bake: '0s' },
 ];
-const withTwoPods = storiesOf(nginxFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1 }));
+const withTwoPods = storiesOf(nginxKind({ replicas: 2, waves: WAVES, maxUnavailable: 1 }));
 
 withTwoPods(
   'a release is upgraded, rolled back, uninstalled and installed again over one fleet',
-  async (fleet, t) => {
+  async (testApp, t) => {
     await t.test('an upgrade with the same values reloads no app', async () => {
-      const reloadsBefore = fleet.reloadCounts();
+      const reloadsBefore = testApp.reloadCounts();
       await applyOperator();
-      await fleet.assertNoReloadsSince(reloadsBefore);
+      await testApp.assertNoReloadsSince(reloadsBefore);
     });
 
     await t.test(
       'an upgrade during a rollout replaces the replicas, and the rollout finishes with one reload per app',
       async () => {
-        const reloadsBefore = fleet.reloadCounts();
-        const rollout = (fleet.status().rollout ?? 0) + 1;
-        await fleet.patch({ waves: [WAVES[0], { ...WAVES[1], approval: 'Required' }] });
-        await fleet.edit(page('v2'));
-        await fleet.until(
+        const reloadsBefore = testApp.reloadCounts();
+        const rollout = (testApp.status().rollout ?? 0) + 1;
+        await testApp.patch({ waves: [WAVES[0], { ...WAVES[1], approval: 'Required' }] });
+        await testApp.edit(page('v2'));
+        await testApp.until(
           'the canary has it',
           (status) => status.rollout === rollout && status.bakeStartTime !== undefined,
         );
-        await replaceReplicas(fleet.operator, () => applyOperator(['logLevel=debug']));
+        await replaceReplicas(testApp.operator, () => applyOperator(['logLevel=debug']));
 
-        await fleet.until(
+        await testApp.until(
           'it is waiting for a person',
           ({ reasons }) => reasons?.[0]?.reason === 'AwaitingApproval',
         );
-        await createRequest(fleet, { action: 'Approve', rollout, wave: 2 });
-        const { spec, status } = await fleet.ended(rollout);
+        await createRequest(testApp, { action: 'Approve', rollout, wave: 2 });
+        const { spec, status } = await testApp.ended(rollout);
         assert.equal(status?.outcome, 'Succeeded');
-        await fleet.until(
+        await testApp.until(
           'the edit is stable',
           ({ stableRevision }) => stableRevision === spec.revision,
         );
-        await fleet.serves('v2');
-        assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
+        await testApp.serves('v2');
+        assert.deepEqual(since(reloadsBefore, testApp.reloadCounts()), each(reloadsBefore, 1));
       },
     );
 
     await t.test(
       'a rollback of the release reloads no app, and the next edit rolls out',
       async () => {
-        const reloadsBefore = fleet.reloadCounts();
-        await replaceReplicas(fleet.operator, () => helm('rollback', '--wait', '--timeout=2m'));
-        await fleet.waitForReadyPods(2);
-        await fleet.assertNoReloadsSince(reloadsBefore);
+        const reloadsBefore = testApp.reloadCounts();
+        await replaceReplicas(testApp.operator, () => helm('rollback', '--wait', '--timeout=2m'));
+        await testApp.waitForReadyPods(2);
+        await testApp.assertNoReloadsSince(reloadsBefore);
 
-        await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
-        assert.equal((await fleet.rollOut(page('v3'))).status?.outcome, 'Succeeded');
-        await fleet.serves('v3');
-        assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
+        await testApp.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
+        assert.equal((await testApp.rollOut(page('v3'))).status?.outcome, 'Succeeded');
+        await testApp.serves('v3');
+        assert.deepEqual(since(reloadsBefore, testApp.reloadCounts()), each(reloadsBefore, 1));
       },
     );
 
     await t.test(
       'after an uninstall, apps keep running, a new pod starts on stable, and the policy remains',
       async () => {
-        const reloadsBefore = fleet.reloadCounts();
+        const reloadsBefore = testApp.reloadCounts();
         await helm('uninstall', '--wait');
-        await until('the operator is gone', () => fleet.operator.pods().length === 0, 60_000);
-        await fleet.serves('v3');
-        await fleet.scale(3);
+        await until('the operator is gone', () => testApp.operator.pods().length === 0, 60_000);
+        await testApp.serves('v3');
+        await testApp.scale(3);
         await kubectl([
           'rollout',
           'status',
           'deployment/web',
           '-n',
-          fleet.namespace,
+          testApp.namespace,
           '--timeout=120s',
         ]);
-        await fleet.serves('v3');
-        await fleet.assertNoReloadsSince(reloadsBefore);
+        await testApp.serves('v3');
+        await testApp.assertNoReloadsSince(reloadsBefore);
         assert.equal(
-          await kubectl(['get', 'reloadpolicies', '-n', fleet.namespace, '-o', 'name']),
+          await kubectl(['get', 'reloadpolicies', '-n', testApp.namespace, '-o', 'name']),
           'reloadpolicy.fleetreload.dev/web\n',
         );
         assert.match(
-          await kubectl(['get', 'reloadpolicies', '-n', fleet.namespace]),
+          await kubectl(['get', 'reloadpolicies', '-n', testApp.namespace]),
           /Degraded +Uninstalled/,
         );
       },
@@ -104,12 +104,12 @@ withTwoPods(
     await t.test(
       'a reinstall adopts the pods without a reload, and the next edit rolls out',
       async () => {
-        const reloadsBefore = fleet.reloadCounts();
+        const reloadsBefore = testApp.reloadCounts();
         await applyOperator();
-        await fleet.waitForReadyPods(3);
-        await fleet.assertNoReloadsSince(reloadsBefore);
-        assert.equal((await fleet.rollOut(page('v4'))).status?.outcome, 'Succeeded');
-        assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
+        await testApp.waitForReadyPods(3);
+        await testApp.assertNoReloadsSince(reloadsBefore);
+        assert.equal((await testApp.rollOut(page('v4'))).status?.outcome, 'Succeeded');
+        assert.deepEqual(since(reloadsBefore, testApp.reloadCounts()), each(reloadsBefore, 1));
       },
     );
 
@@ -117,7 +117,7 @@ withTwoPods(
       'after an uninstall, the namespaces of the policy and the operator can be deleted',
       async () => {
         await helm('uninstall', '--wait');
-        await kubectl(['delete', 'namespace', fleet.namespace, SYSTEM, '--timeout=120s']);
+        await kubectl(['delete', 'namespace', testApp.namespace, SYSTEM, '--timeout=120s']);
       },
     );
   },

@@ -1,13 +1,13 @@
 /** An entry of `egress.allow` can name a port and namespaces. */
 
 import assert from 'node:assert/strict';
-import { appConfig } from '../../support/app-fleet.ts';
-import { createFleet } from '../../support/fleet.ts';
-import { GATED_FLEET, gated } from '../../support/gated-fleet.ts';
+import { GATED_KIND, gated } from '../../support/gated-kind.ts';
 import { createListener } from '../../support/listener.ts';
 import { machine } from '../../support/machine.ts';
+import { appConfig } from '../../support/node-kind.ts';
 import { applyOperator, PATIENT_VALUES } from '../../support/operator.ts';
 import { story } from '../../support/story.ts';
+import { createTestApp } from '../../support/test-app.ts';
 
 story(
   'a gate reaches a listed server only on the port that is listed for its namespace',
@@ -26,17 +26,17 @@ story(
     await applyOperator(PATIENT_VALUES, {
       'egress.allow': [anEntry(ours.url('/'), namespace), anEntry(theirs.url('/'), 'bank')],
     });
-    const fleet = await createFleet(namespace, GATED_FLEET, cluster, operator);
+    const testApp = await createTestApp(namespace, GATED_KIND, cluster, operator);
 
-    await gated(fleet, { metrics: [aGate(theirs.url('/errors'))] });
-    await fleet.edit(appConfig('v2'));
-    const { rollout = 0 } = await fleet.until(
+    await gated(testApp, { metrics: [aGate(theirs.url('/errors'))] });
+    await testApp.edit(appConfig('v2'));
+    const { rollout = 0 } = await testApp.until(
       'the gate is refused',
       ({ phase, gates }) => phase === 'Paused' && /egress.allow/.test(gates?.[0]?.message ?? ''),
     );
 
-    await gated(fleet, { metrics: [aGate(ours.url('/errors'))] });
-    assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
+    await gated(testApp, { metrics: [aGate(ours.url('/errors'))] });
+    assert.equal((await testApp.ended(rollout)).status?.outcome, 'Succeeded');
     assert.notDeepEqual(ours.received('/errors'), []);
     assert.deepEqual(theirs.received('/errors'), []);
   },

@@ -6,13 +6,13 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { createFleet } from '../../support/fleet.ts';
-import { GATED_FLEET } from '../../support/gated-fleet.ts';
+import { GATED_KIND } from '../../support/gated-kind.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { FAIL_CLOSED, SYSTEM, USUAL_LEASE } from '../../support/operator.ts';
 import { plugin } from '../../support/plugin.ts';
 import { API, configOf, createShop, isPinned, workloadOf } from '../../support/shop.ts';
 import { type Stage, story } from '../../support/story.ts';
+import { createTestApp } from '../../support/test-app.ts';
 
 /** The Lease outlives an uninstall, so a long one would delay the next install. */
 const OPTIONS = { values: [...USUAL_LEASE, ...FAIL_CLOSED] };
@@ -24,7 +24,7 @@ story(
     const other = `${namespace}-sidecar`;
     const [{ shop, restart, askBoth }] = await Promise.all([
       startPinned(stage),
-      createFleet(other, GATED_FLEET, cluster, operator),
+      createTestApp(other, GATED_KIND, cluster, operator),
     ]);
     await shop.protect('-');
     assert.deepEqual(await askBoth(), [true, true]);

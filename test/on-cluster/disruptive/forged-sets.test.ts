@@ -3,7 +3,7 @@ import { Agent, request } from 'undici';
 import { BOUND_LABEL, SET_ANNOTATIONS } from '../../../lib/workloads/replica-sets.ts';
 import { CONFIGURATION } from '../../support/injected-pods.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { all, createReleasedFleet, ORDERS } from '../../support/released-fleet.ts';
+import { all, createReleasedWorkload, ORDERS } from '../../support/released-workload.ts';
 import { story } from '../../support/story.ts';
 
 const SENDERS = 8;
@@ -13,10 +13,10 @@ const REVIEWS_PER_SENDER = 1_000;
 story(
   'somebody without a token floods the webhook with reviews of a new ReplicaSet: a refused template stays refused',
   async ({ namespace, cluster, operator, t }) => {
-    const fleet = await createReleasedFleet('restart', namespace, { policy: ORDERS }, cluster);
-    await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
-    await fleet.isRefused(...all(2, 'v1 1'));
-    const started = fleet.started();
+    const testApp = await createReleasedWorkload('restart', namespace, { policy: ORDERS }, cluster);
+    await testApp.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+    await testApp.isRefused(...all(2, 'v1 1'));
+    const started = testApp.started();
     const unbounded = new Set<string>();
     await cluster.follow(`/apis/apps/v1/namespaces/${namespace}/replicasets`, ({ metadata }) => {
       if (metadata.labels?.[BOUND_LABEL] === undefined) unbounded.add(metadata.name);
@@ -51,6 +51,6 @@ story(
     await Promise.all(Array.from({ length: SENDERS }, send));
     t.diagnostic(`${bounded} forged ReplicaSets were answered with a bound`);
     assert.ok(bounded > 0, 'no review reached the policy');
-    assert.deepEqual([[...unbounded], fleet.started()], [[], started]);
+    assert.deepEqual([[...unbounded], testApp.started()], [[], started]);
   },
 );

@@ -7,38 +7,41 @@
  */
 
 import assert from 'node:assert/strict';
-import { appConfig } from '../../support/app-fleet.ts';
-import { comesBack, GATED_FLEET, gated } from '../../support/gated-fleet.ts';
+import { comesBack, GATED_KIND, gated } from '../../support/gated-kind.ts';
 import { kubectl } from '../../support/kubectl.ts';
+import { appConfig } from '../../support/node-kind.ts';
 import { applyOperator } from '../../support/operator.ts';
 import { storiesOf } from '../../support/story.ts';
 
-const storyWithoutPermission = storiesOf(GATED_FLEET);
-const story = storiesOf(GATED_FLEET, { values: ['jobGate=true'] });
+const storyWithoutPermission = storiesOf(GATED_KIND);
+const story = storiesOf(GATED_KIND, { values: ['jobGate=true'] });
 
 storyWithoutPermission(
   'job: without the right to make Jobs the rollout is held and says what to do; with it, the test runs and passes',
-  async (fleet) => {
-    await gated(fleet, { job: smokeTest() });
-    await fleet.edit(appConfig('v2'));
-    const { message } = await fleet.until('the rollout is held', ({ phase }) => phase === 'Paused');
+  async (testApp) => {
+    await gated(testApp, { job: smokeTest() });
+    await testApp.edit(appConfig('v2'));
+    const { message } = await testApp.until(
+      'the rollout is held',
+      ({ phase }) => phase === 'Paused',
+    );
     assert.match(
       message ?? '',
       /^rollout \d+ \(ConfigMap [^)]+\): gate job: the operator may not create Jobs here: set jobGate: true in the values of its Helm release; /,
     );
     await applyOperator(['jobGate=true']);
-    const { metadata, status, spec } = await fleet.ended(fleet.status().rollout ?? 0);
+    const { metadata, status, spec } = await testApp.ended(testApp.status().rollout ?? 0);
     assert.equal(status?.outcome, 'Succeeded');
-    const logs = await kubectl(['logs', '-n', fleet.namespace, `job/${metadata.name}-w1-gate`]);
+    const logs = await kubectl(['logs', '-n', testApp.namespace, `job/${metadata.name}-w1-gate`]);
     assert.match(logs, new RegExp(`^${spec.revision} of 1: ok\n$`));
   },
 );
 
 story(
   'job: a failed smoke test rolls the canary back, and the reason names the command for its log',
-  async (fleet) => {
-    await gated(fleet, { job: smokeTest() });
-    const { message } = await comesBack(fleet, appConfig('v2', { health: 'stale' }));
+  async (testApp) => {
+    await gated(testApp, { job: smokeTest() });
+    const { message } = await comesBack(testApp, appConfig('v2', { health: 'stale' }));
     const [, command = ''] =
       /^gate job: its Job failed: container \S+ ended with \d+ \(Error\); kubectl (.*) says more$/.exec(
         message,
@@ -47,52 +50,52 @@ story(
   },
 );
 
-story('job: an urgent edit skips a smoke test only if stable fails it, too', async (fleet) => {
+story('job: an urgent edit skips a smoke test only if stable fails it, too', async (testApp) => {
   const editUrgently = async (content: string) => {
-    const rollout = (fleet.status().rollout ?? 0) + 1;
-    await fleet.edit(content, { 'fleetreload.dev/urgent': `incident ${rollout}` });
-    return (await fleet.ended(rollout)).status;
+    const rollout = (testApp.status().rollout ?? 0) + 1;
+    await testApp.edit(content, { 'fleetreload.dev/urgent': `incident ${rollout}` });
+    return (await testApp.ended(rollout)).status;
   };
-  await gated(fleet, { job: smokeTest() });
+  await gated(testApp, { job: smokeTest() });
   assert.equal((await editUrgently(appConfig('v2', { health: 'stale' })))?.outcome, 'RolledBack');
-  await gated(fleet, { job: smokeTest('process.exit(1)') });
+  await gated(testApp, { job: smokeTest('process.exit(1)') });
   assert.match((await editUrgently(appConfig('v3')))?.message ?? '', /gate job was skipped/);
 });
 
-story('job: a new leader adopts the running Job and does not create another', async (fleet) => {
-  await gated(fleet, { job: smokeTest('setTimeout(() => {}, 10000)') });
-  const rollout = (fleet.status().rollout ?? 0) + 1;
+story('job: a new leader adopts the running Job and does not create another', async (testApp) => {
+  await gated(testApp, { job: smokeTest('setTimeout(() => {}, 10000)') });
+  const rollout = (testApp.status().rollout ?? 0) + 1;
   const uid = () =>
     kubectl([
       'get',
       'job',
       '-n',
-      fleet.namespace,
+      testApp.namespace,
       `web-${rollout}-w1-gate`,
       '-o',
       'jsonpath={.metadata.uid}',
       '--ignore-not-found',
     ]);
-  await fleet.edit(appConfig('v2'));
-  await fleet.until('the smoke test runs', async () => (await uid()) !== '');
+  await testApp.edit(appConfig('v2'));
+  await testApp.until('the smoke test runs', async () => (await uid()) !== '');
   const first = await uid();
-  const leader = fleet.operator.identity();
-  fleet.operator.killLeader();
-  await fleet.operator.otherLeads(leader);
-  assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
+  const leader = testApp.operator.identity();
+  testApp.operator.killLeader();
+  await testApp.operator.otherLeads(leader);
+  assert.equal((await testApp.ended(rollout)).status?.outcome, 'Succeeded');
   assert.equal(await uid(), first);
 });
 
-story('job: a running Job is deleted when its gate is removed from the policy', async (fleet) => {
-  await gated(fleet, { job: smokeTest('setTimeout(() => {}, 3600000)') });
-  const jobs = () => kubectl(['get', 'jobs', '-n', fleet.namespace, '-o', 'name']);
-  const rollout = (fleet.status().rollout ?? 0) + 1;
+story('job: a running Job is deleted when its gate is removed from the policy', async (testApp) => {
+  await gated(testApp, { job: smokeTest('setTimeout(() => {}, 3600000)') });
+  const jobs = () => kubectl(['get', 'jobs', '-n', testApp.namespace, '-o', 'name']);
+  const rollout = (testApp.status().rollout ?? 0) + 1;
   const name = `job.batch/web-${rollout}-w1-gate`;
-  await fleet.edit(appConfig('v2'));
-  await fleet.until('the smoke test runs', async () => (await jobs()).includes(name));
-  await gated(fleet, { readiness: { restarts: 0 } });
-  assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
-  await fleet.until('the Job is gone', async () => !(await jobs()).includes(name));
+  await testApp.edit(appConfig('v2'));
+  await testApp.until('the smoke test runs', async () => (await jobs()).includes(name));
+  await gated(testApp, { readiness: { restarts: 0 } });
+  assert.equal((await testApp.ended(rollout)).status?.outcome, 'Succeeded');
+  await testApp.until('the Job is gone', async () => !(await jobs()).includes(name));
 });
 
 /** A Job that queries the health endpoint of each canary by default. */

@@ -7,15 +7,15 @@
  * before the operator gives up on it.
  */
 
-import { appFleet } from '../../support/app-fleet.ts';
-import { since } from '../../support/fleet.ts';
+import { nodeKind } from '../../support/node-kind.ts';
 import { atRest, canaryIsTold, goesBack, killSidecar } from '../../support/one-rollout.ts';
 import { storiesOf } from '../../support/story.ts';
+import { since } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const WAVES = '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]';
 const story = storiesOf(
-  appFleet({
+  nodeKind({
     replicas: 3,
     waves: WAVES,
     maxUnavailable: 1,
@@ -27,11 +27,11 @@ const story = storiesOf(
 
 story(
   'the sidecar is killed right after swapping back: the app sees no further swap, and the rollout ends as RolledBack',
-  async (fleet) => {
-    const start = await atRest(fleet);
-    const canary = await canaryIsTold(fleet, start, 'v5', { refuse: 'not this one' });
-    await until('it is swapped back', () => since(start.old, fleet.reloadCounts())[canary] === 2);
-    await killSidecar(fleet, canary);
-    await goesBack(fleet, start, canary);
+  async (testApp) => {
+    const start = await atRest(testApp);
+    const canary = await canaryIsTold(testApp, start, 'v5', { refuse: 'not this one' });
+    await until('it is swapped back', () => since(start.old, testApp.reloadCounts())[canary] === 2);
+    await killSidecar(testApp, canary);
+    await goesBack(testApp, start, canary);
   },
 );

@@ -1,12 +1,12 @@
 /** The commands of "With kubectl alone" in docs/operations/install.md. */
 
 import assert from 'node:assert/strict';
-import { createFleet } from '../../support/fleet.ts';
 import { injectedFleet } from '../../support/injected-pods.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { badPage, page } from '../../support/nginx-fleet.ts';
+import { badPage, page } from '../../support/nginx-kind.ts';
 import { helm, SYSTEM } from '../../support/operator.ts';
 import { story } from '../../support/story.ts';
+import { createTestApp } from '../../support/test-app.ts';
 
 story(
   'crds/ and deploy/ install an operator that stops a bad edit',
@@ -28,9 +28,9 @@ story(
     await kubectl(['rollout', 'status', 'deployment', '-n', SYSTEM, '--timeout=120s']);
     await operator.settle();
 
-    const fleet = await createFleet(namespace, injectedFleet(2), cluster, operator);
-    assert.equal((await fleet.rollOut(badPage('v2'))).status?.outcome, 'RolledBack');
-    assert.equal((await fleet.rollOut(page('v3'))).status?.outcome, 'Succeeded');
-    await fleet.serves('v3');
+    const testApp = await createTestApp(namespace, injectedFleet(2), cluster, operator);
+    assert.equal((await testApp.rollOut(badPage('v2'))).status?.outcome, 'RolledBack');
+    assert.equal((await testApp.rollOut(page('v3'))).status?.outcome, 'Succeeded');
+    await testApp.serves('v3');
   },
 );

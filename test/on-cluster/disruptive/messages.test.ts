@@ -8,15 +8,15 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import type { Reload } from '../../../crds/reload.ts';
-import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { linesOf } from '../../support/containers.ts';
-import { createFleet } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { createListener, type Listener, type ReceivedRequest } from '../../support/listener.ts';
+import { appConfig, nodeKind } from '../../support/node-kind.ts';
 import { applyOperator, SYSTEM } from '../../support/operator.ts';
 import { plugin } from '../../support/plugin.ts';
 import { createRequest } from '../../support/requests.ts';
 import { type Stage, story } from '../../support/story.ts';
+import { createTestApp } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const KINDS = ['CloudEvents', 'Slack', 'Teams', 'Webhook'] as const;
@@ -31,26 +31,26 @@ story('two rollouts are announced, traced and recorded', async (stage) => {
   const queue = await createListener('{"MessageId": "1"}');
   t.after(() => [listener, queue].forEach((it) => it.close()));
   await installWithReceivers(stage, listener, queue);
-  const kind = appFleet({
+  const kind = nodeKind({
     replicas: 2,
     waves: WAVES,
     maxUnavailable: 1,
     reloadMs: 0,
     source: 'ConfigMap',
   });
-  const fleet = await createFleet(namespace, kind, cluster, operator);
+  const testApp = await createTestApp(namespace, kind, cluster, operator);
 
   await t.test(
     'each receiver gets signed messages in its own format, including the approval request, and the rollout is one trace',
     async () => {
-      await fleet.edit(appConfig('v2'));
+      await testApp.edit(appConfig('v2'));
       await until('it asks for approval', () => uniqueEvents(listener).length === 2, 60_000);
       assert.equal(
         uniqueEvents(listener)[1]?.data.command,
-        `kubectl reload approve web -n ${fleet.namespace} --wave 2`,
+        `kubectl reload approve web -n ${testApp.namespace} --wave 2`,
       );
-      await createRequest(fleet, { action: 'Approve', rollout: 1, wave: 2 });
-      assert.equal((await fleet.ended(1)).status?.outcome, 'Succeeded');
+      await createRequest(testApp, { action: 'Approve', rollout: 1, wave: 2 });
+      assert.equal((await testApp.ended(1)).status?.outcome, 'Succeeded');
       await until(
         'all endpoints have received the final message',
         () =>
@@ -106,15 +106,15 @@ story('two rollouts are announced, traced and recorded', async (stage) => {
       const before = events(listener).length;
       listener.setAnswering(false);
       assert.equal(
-        (await fleet.rollOut(appConfig('v3', { refuse: 'unknown key' }))).status?.outcome,
+        (await testApp.rollOut(appConfig('v3', { refuse: 'unknown key' }))).status?.outcome,
         'RolledBack',
       );
       await until('one message broke off', () => events(listener).length > before);
       listener.close();
-      const leader = fleet.operator.identity();
-      fleet.operator.killLeader();
-      await fleet.operator.otherLeads(leader);
-      const log = () => linesOf(fleet.operator.leader(), 'operator').join('\n');
+      const leader = testApp.operator.identity();
+      testApp.operator.killLeader();
+      await testApp.operator.otherLeads(leader);
+      const log = () => linesOf(testApp.operator.leader(), 'operator').join('\n');
       await until(
         'the next leader finds nobody there',
         () => /"a message did not arrive/.test(log()) && log().includes('ECONNREFUSED'),
@@ -153,7 +153,7 @@ story('two rollouts are announced, traced and recorded', async (stage) => {
         '-o',
         'json',
         '-n',
-        fleet.namespace,
+        testApp.namespace,
       ]);
       assert.equal(status, 0);
       const { items } = JSON.parse(stdout) as { items: readonly Reload[] };
@@ -169,7 +169,7 @@ story('two rollouts are announced, traced and recorded', async (stage) => {
       );
       assert.deepEqual(
         first?.status?.pods?.applied,
-        fleet
+        testApp
           .pods()
           .map(({ metadata }) => metadata.name)
           .toSorted(),

@@ -6,11 +6,11 @@
 import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { pidOf, restartsOf } from '../../support/containers.ts';
-import { createFleet, each, makeAnew, since } from '../../support/fleet.ts';
 import { canI, kubectl } from '../../support/kubectl.ts';
-import { nginxFleet, page } from '../../support/nginx-fleet.ts';
+import { nginxKind, page } from '../../support/nginx-kind.ts';
 import { applyOperator, SYSTEM } from '../../support/operator.ts';
 import { story } from '../../support/story.ts';
+import { createTestApp, each, makeAnew, since } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const waves = [
@@ -30,9 +30,9 @@ story(
     await operator.settle();
     // Create this policy first, so that the operator would have had time to notice it.
     await apply(elsewhere, policyOf('web', [{ configMap: { name: 'config' } }]), CONFIG);
-    const fleet = await createFleet(
+    const testApp = await createTestApp(
       here,
-      nginxFleet({ replicas: 2, waves, maxUnavailable: 1 }),
+      nginxKind({ replicas: 2, waves, maxUnavailable: 1 }),
       cluster,
       operator,
       { isThere: true },
@@ -41,10 +41,10 @@ story(
     await t.test(
       'a rollout in a listed namespace succeeds, and each app reloads once',
       async () => {
-        const reloadsBefore = fleet.reloadCounts();
-        assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');
-        await fleet.serves('v2');
-        assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
+        const reloadsBefore = testApp.reloadCounts();
+        assert.equal((await testApp.rollOut(page('v2'))).status?.outcome, 'Succeeded');
+        await testApp.serves('v2');
+        assert.deepEqual(since(reloadsBefore, testApp.reloadCounts()), each(reloadsBefore, 1));
       },
     );
 
@@ -77,39 +77,39 @@ story(
       'freezing a listed namespace holds an edit until the freeze is lifted',
       async () => {
         await kubectl(['annotate', 'namespace', here, 'fleetreload.dev/freeze=black friday']);
-        await fleet.edit(page('v3'));
-        await fleet.until(
+        await testApp.edit(page('v3'));
+        await testApp.until(
           'it is frozen',
           ({ phase, message }) =>
             phase === 'Paused' &&
             (message ?? '').includes(`the namespace ${here} is frozen: black friday`),
         );
-        const rollout = fleet.status().rollout ?? 0;
+        const rollout = testApp.status().rollout ?? 0;
         await kubectl(['annotate', 'namespace', here, 'fleetreload.dev/freeze-']);
-        await fleet.until(
+        await testApp.until(
           'v3 is stable',
           (status) =>
             (status.rollout ?? 0) >= rollout &&
             status.outcome === 'Succeeded' &&
             status.phase === 'Healthy',
         );
-        await fleet.serves('v3');
+        await testApp.serves('v3');
       },
     );
 
     await t.test("freezing the operator's own namespace freezes all namespaces", async () => {
       await kubectl(['annotate', 'namespace', SYSTEM, 'fleetreload.dev/freeze=at once']);
-      await fleet.edit(page('v4'));
-      await fleet.until('it is frozen', ({ message }) =>
+      await testApp.edit(page('v4'));
+      await testApp.until('it is frozen', ({ message }) =>
         /the cluster is frozen: at once/.test(message ?? ''),
       );
       await kubectl(['annotate', 'namespace', SYSTEM, 'fleetreload.dev/freeze-']);
-      await fleet.until(
+      await testApp.until(
         'v4 is stable',
         ({ phase, outcome, message }) =>
           phase === 'Healthy' && outcome === 'Succeeded' && !/frozen/.test(message ?? ''),
       );
-      await fleet.serves('v4');
+      await testApp.serves('v4');
     });
 
     await t.test(
@@ -146,9 +146,9 @@ story(
           60_000,
         );
         await operator.settle();
-        await fleet.waitForReadyPods(2);
+        await testApp.waitForReadyPods(2);
         await apply(beside, policyOf('late', [{ configMap: { name: 'config' } }]), CONFIG);
-        assert.equal((await fleet.rollOut(page('v5'))).status?.outcome, 'Succeeded');
+        assert.equal((await testApp.rollOut(page('v5'))).status?.outcome, 'Succeeded');
         assert.equal((await policy(beside, 'late')).status?.phase, undefined);
         await applyOperator(values);
         await until(

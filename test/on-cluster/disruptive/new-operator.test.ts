@@ -4,14 +4,14 @@
  */
 
 import assert from 'node:assert/strict';
-import { each } from '../../support/fleet.ts';
 import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
-import { nginxFleet, page } from '../../support/nginx-fleet.ts';
+import { nginxKind, page } from '../../support/nginx-kind.ts';
 import { SYSTEM } from '../../support/operator.ts';
 import { storiesOf } from '../../support/story.ts';
+import { each } from '../../support/test-app.ts';
 
 const story = storiesOf(
-  nginxFleet({
+  nginxKind({
     replicas: 2,
     waves: [{ upTo: '100%', bake: '0s' }],
     maxUnavailable: '100%',
@@ -19,10 +19,10 @@ const story = storiesOf(
   }),
 );
 
-story('replacing both replicas of the operator reloads no app', async (fleet) => {
-  assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');
-  await fleet.waitForReloads({}, 2);
-  const { operator } = fleet;
+story('replacing both replicas of the operator reloads no app', async (testApp) => {
+  assert.equal((await testApp.rollOut(page('v2'))).status?.outcome, 'Succeeded');
+  await testApp.waitForReloads({}, 2);
+  const { operator } = testApp;
   const leader = operator.identity();
   await kubectl([
     'delete',
@@ -32,8 +32,8 @@ story('replacing both replicas of the operator reloads no app', async (fleet) =>
     ...operator.pods().map(({ metadata }) => metadata.name),
   ]);
   await operator.otherLeads(leader);
-  await fleet.waitForReadyPods(2);
+  await testApp.waitForReadyPods(2);
   // Each app's reload count must stay at 1, from the rollout of v2.
-  await fleet.assertNoReloadsSince(each(fleet.reloadCounts(), 1));
-  assert.equal(fleet.status().rollout, 1);
+  await testApp.assertNoReloadsSince(each(testApp.reloadCounts(), 1));
+  assert.equal(testApp.status().rollout, 1);
 });

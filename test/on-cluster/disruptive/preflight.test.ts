@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { kubectl } from '../../support/kubectl.ts';
 import { applyOperator } from '../../support/operator.ts';
 import { plugin } from '../../support/plugin.ts';
-import { createStartingFleet, type StartingFleet } from '../../support/starting-fleet.ts';
+import { createStartingWorkload, type StartingWorkload } from '../../support/starting-workload.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
@@ -20,12 +20,12 @@ const QUICK = [{ upTo: '100%', bake: '0s' }];
 function withFleet(
   title: string,
   values: readonly string[],
-  act: (fleet: StartingFleet) => Promise<void>,
+  act: (testApp: StartingWorkload) => Promise<void>,
 ): void {
   const shape = { replicas: REPLICAS, policy: { waves: QUICK } };
   story(
     title,
-    async ({ namespace, cluster }) => act(await createStartingFleet(namespace, shape, cluster)),
+    async ({ namespace, cluster }) => act(await createStartingWorkload(namespace, shape, cluster)),
     { values },
   );
 }
@@ -33,35 +33,35 @@ function withFleet(
 withFleet(
   'without the right to make Jobs, an edit is held and the reason says what to do',
   [],
-  async (fleet) => {
-    await setPreflightCommand(fleet, { staysUp: '10s', timeout: '1m' });
-    await fleet.edit('2');
+  async (testApp) => {
+    await setPreflightCommand(testApp, { staysUp: '10s', timeout: '1m' });
+    await testApp.edit('2');
     assert.match(
-      await waitForHoldMessage(fleet),
+      await waitForHoldMessage(testApp),
       /the operator may not create Jobs here: set jobGate: true in the values of its Helm release; to check /,
     );
     await applyOperator(MAY_MAKE_JOBS);
-    await assertRolledOut(fleet, '2');
+    await assertRolledOut(testApp, '2');
   },
 );
 
 withFleet(
   'a trial start that does not stay up holds the edit, names the command for its log, and no pod gets it',
   MAY_MAKE_JOBS,
-  async (fleet) => {
-    await setPreflightCommand(fleet, { staysUp: '10s', timeout: '1m' });
-    const before = new Set(fleet.seen().keys());
-    await fleet.edit('bad');
+  async (testApp) => {
+    await setPreflightCommand(testApp, { staysUp: '10s', timeout: '1m' });
+    const before = new Set(testApp.seen().keys());
+    await testApp.edit('bad');
     assert.match(
-      await waitForHoldMessage(fleet),
+      await waitForHoldMessage(testApp),
       /^preflight blocked the edit: a trial start did not stay up for 10s: container \S+ ended with 3 \(Error\); kubectl logs -n \S+ job\/web-preflight says more; to check the edit, /,
     );
     assert.match(
-      await kubectl(['logs', '-n', fleet.namespace, 'job/web-preflight']),
+      await kubectl(['logs', '-n', testApp.namespace, 'job/web-preflight']),
       /no such setting: bad bad bad/,
     );
-    assert.deepEqual(await fleet.responses(), Array(REPLICAS).fill('1 1 1'));
-    const made = [...fleet.seen().values()].filter(({ metadata }) => !before.has(metadata.uid));
+    assert.deepEqual(await testApp.responses(), Array(REPLICAS).fill('1 1 1'));
+    const made = [...testApp.seen().values()].filter(({ metadata }) => !before.has(metadata.uid));
     assert.deepEqual(
       made.filter(({ metadata }) => metadata.labels?.['app'] === 'web'),
       [],
@@ -73,14 +73,14 @@ withFleet(
 withFleet(
   "the app's own checker judges the next edit; what passes rolls out, and leaves nothing behind",
   MAY_MAKE_JOBS,
-  async (fleet) => {
+  async (testApp) => {
     const script =
       "if (require('fs').readFileSync('/config/version', 'utf8') === 'worse') throw 'line 1: worse'";
-    await setPreflightCommand(fleet, { command: ['node', '-e', script] });
-    await fleet.edit('worse');
+    await setPreflightCommand(testApp, { command: ['node', '-e', script] });
+    await testApp.edit('worse');
     await until(
       'the checker refuses it',
-      () => /failed: container \S+ ended with 1 /.test(fleet.status().message ?? ''),
+      () => /failed: container \S+ ended with 1 /.test(testApp.status().message ?? ''),
       60_000,
     );
     const manifest = JSON.stringify({
@@ -90,14 +90,14 @@ withFleet(
       data: { version: '3' },
     });
     const plan = (input: string) =>
-      plugin(['plan', 'web', '-n', fleet.namespace, '--with', '-', '--check'], { input });
+      plugin(['plan', 'web', '-n', testApp.namespace, '--with', '-', '--check'], { input });
     const bad = await plan(manifest.replace('"3"', '"worse"'));
     assert.equal(bad.status, 1, bad.stderr);
     assert.match(bad.stderr, /preflight would block this edit: .*line 1: worse/);
     assert.equal((await plan(manifest)).status, 0);
-    await fleet.edit('3');
-    await assertRolledOut(fleet, '3');
-    const left = () => kubectl(['get', 'jobs,configmaps', '-n', fleet.namespace, '-o', 'name']);
+    await testApp.edit('3');
+    await assertRolledOut(testApp, '3');
+    const left = () => kubectl(['get', 'jobs,configmaps', '-n', testApp.namespace, '-o', 'name']);
     await until(
       'what the checks needed is gone',
       async () => !/preflight|plan/.test(await left()),
@@ -106,13 +106,13 @@ withFleet(
   },
 );
 
-async function setPreflightCommand(fleet: StartingFleet, command: object): Promise<void> {
+async function setPreflightCommand(testApp: StartingWorkload, command: object): Promise<void> {
   const patch = JSON.stringify([{ op: 'add', path: '/spec/preflight', value: { command } }]);
   await kubectl([
     'patch',
     'reloadpolicy/web',
     '-n',
-    fleet.namespace,
+    testApp.namespace,
     '--type',
     'json',
     '-p',
@@ -120,22 +120,22 @@ async function setPreflightCommand(fleet: StartingFleet, command: object): Promi
   ]);
 }
 
-async function waitForHoldMessage(fleet: StartingFleet): Promise<string> {
-  await fleet.until(
+async function waitForHoldMessage(testApp: StartingWorkload): Promise<string> {
+  await testApp.until(
     'preflight holds it',
     ({ reasons }) => reasons?.[0]?.reason === 'PreflightFailed',
   );
-  return fleet.status().message ?? '';
+  return testApp.status().message ?? '';
 }
 
-async function assertRolledOut(fleet: StartingFleet, version: string): Promise<void> {
-  await fleet.until(
+async function assertRolledOut(testApp: StartingWorkload, version: string): Promise<void> {
+  await testApp.until(
     'it is rolled out',
     ({ phase, outcome }) => phase === 'Healthy' && outcome === 'Succeeded',
   );
-  await fleet.waitForReadyPods(REPLICAS);
+  await testApp.waitForReadyPods(REPLICAS);
   assert.deepEqual(
-    await fleet.responses(),
+    await testApp.responses(),
     Array(REPLICAS).fill(`${version} ${version} ${version}`),
   );
 }

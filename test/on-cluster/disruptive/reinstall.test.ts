@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { kubectl } from '../../support/kubectl.ts';
 import { applyOperator, FAIL_CLOSED, helm, SYSTEM, USUAL_LEASE } from '../../support/operator.ts';
-import { all, createReleasedFleet, ORDERS } from '../../support/released-fleet.ts';
+import { all, createReleasedWorkload, ORDERS } from '../../support/released-workload.ts';
 import { configOf, createShop, isPinned, workloadOf } from '../../support/shop.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
@@ -34,10 +34,10 @@ story(
     const createRefused = async (kind: string) => {
       const name = `${namespace}-${kind.toLowerCase()}`;
       const shape = { values: { kind }, policy: ORDERS };
-      const fleet = await createReleasedFleet('restart', name, shape, cluster);
-      await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
-      await fleet.until('the release has failed', ({ phase }) => phase === 'Degraded');
-      return fleet;
+      const testApp = await createReleasedWorkload('restart', name, shape, cluster);
+      await testApp.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+      await testApp.until('the release has failed', ({ phase }) => phase === 'Degraded');
+      return testApp;
     };
     const [set, deployment] = await Promise.all([
       createRefused('StatefulSet'),

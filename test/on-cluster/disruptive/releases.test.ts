@@ -17,10 +17,10 @@ import { plugin } from '../../support/plugin.ts';
 import {
   APPROVAL,
   all,
-  createReleasedFleet,
+  createReleasedWorkload,
   ORDERS,
-  type ReleasedFleet,
-} from '../../support/released-fleet.ts';
+  type ReleasedWorkload,
+} from '../../support/released-workload.ts';
 import { stays } from '../../support/stays.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
@@ -39,31 +39,36 @@ async function stop(program: 'fleet-reload' | 'fleet-reload-webhook'): Promise<v
   ]);
 }
 
-async function aRefusedFleet(namespace: string, cluster: Cluster): Promise<ReleasedFleet> {
-  const fleet = await createReleasedFleet('restart', namespace, { policy: ORDERS }, cluster);
-  await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
-  await fleet.isRefused(...all(2, 'v1 1'));
-  return fleet;
+async function aRefusedCluster(namespace: string, cluster: Cluster): Promise<ReleasedWorkload> {
+  const testApp = await createReleasedWorkload('restart', namespace, { policy: ORDERS }, cluster);
+  await testApp.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+  await testApp.isRefused(...all(2, 'v1 1'));
+  return testApp;
 }
 
 /** Asserts that no pod starts. The annotation wakes the controller, which is otherwise idle. */
-async function staysHeld(fleet: ReleasedFleet, workload = 'deployment/web'): Promise<void> {
-  const started = fleet.started();
-  await fleet.kubectl('annotate', '--overwrite', workload, `example.com/touched=${Date.now()}`);
-  await stays('no pod is started', () => fleet.started() === started, 8_000);
+async function staysHeld(testApp: ReleasedWorkload, workload = 'deployment/web'): Promise<void> {
+  const started = testApp.started();
+  await testApp.kubectl('annotate', '--overwrite', workload, `example.com/touched=${Date.now()}`);
+  await stays('no pod is started', () => testApp.started() === started, 8_000);
 }
 
 story(
   'the leader is killed while a wave waits: the next one goes on',
   async ({ namespace, cluster, operator }) => {
-    const fleet = await createReleasedFleet('restart', namespace, { policy: APPROVAL }, cluster);
-    await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
-    await fleet.awaitsApproval();
+    const testApp = await createReleasedWorkload(
+      'restart',
+      namespace,
+      { policy: APPROVAL },
+      cluster,
+    );
+    await testApp.upgrade({ version: 'v2', config: '2' }, { wait: false });
+    await testApp.awaitsApproval();
     operator.killLeader();
-    await staysHeld(fleet);
-    await fleet.approve();
-    await fleet.comesTo(...all(2, 'v2 2'));
-    assert.deepEqual([fleet.started(), fleet.fewestReady()], [4, 2]);
+    await staysHeld(testApp);
+    await testApp.approve();
+    await testApp.comesTo(...all(2, 'v2 2'));
+    assert.deepEqual([testApp.started(), testApp.fewestReady()], [4, 2]);
   },
 );
 
@@ -71,8 +76,8 @@ story(
   'without a leader, a refused template stays refused, but a fix and a scale from zero go through',
   async ({ namespace, cluster }) => {
     const [fixed, scaled] = await Promise.all([
-      aRefusedFleet(namespace, cluster),
-      aRefusedFleet(`${namespace}-zero`, cluster),
+      aRefusedCluster(namespace, cluster),
+      aRefusedCluster(`${namespace}-zero`, cluster),
     ]);
     await stop('fleet-reload');
     await staysHeld(fixed);
@@ -90,21 +95,21 @@ story(
 story(
   'without a leader, a StatefulSet that is awaiting approval keeps its pods, and a scale-down does not end that',
   async ({ namespace, cluster }) => {
-    const fleet = await createReleasedFleet(
+    const testApp = await createReleasedWorkload(
       'restart',
       namespace,
       { values: { kind: 'StatefulSet', replicas: 3 }, policy: APPROVAL },
       cluster,
     );
-    await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
-    await fleet.awaitsApproval();
+    await testApp.upgrade({ version: 'v2', config: '2' }, { wait: false });
+    await testApp.awaitsApproval();
     await stop('fleet-reload');
-    await fleet.kubectl('label', 'pod', 'web-0', 'example.com/touched=true');
-    await stays('no pod is started', () => fleet.started() === 4, 8_000);
-    await fleet.kubectl('scale', 'statefulset/web', '--replicas=2');
-    await until('two pods are left', () => fleet.pods().length === 2, 120_000);
-    await staysHeld(fleet, 'statefulset/web');
-    assert.equal(fleet.started(), 4);
+    await testApp.kubectl('label', 'pod', 'web-0', 'example.com/touched=true');
+    await stays('no pod is started', () => testApp.started() === 4, 8_000);
+    await testApp.kubectl('scale', 'statefulset/web', '--replicas=2');
+    await until('two pods are left', () => testApp.pods().length === 2, 120_000);
+    await staysHeld(testApp, 'statefulset/web');
+    assert.equal(testApp.started(), 4);
   },
 );
 
@@ -113,8 +118,8 @@ story(
   async ({ namespace, cluster }) => {
     const waves = [{ upTo: 1, bake: '1h' }, { upTo: '100%' }];
     const [refused, baking] = await Promise.all([
-      aRefusedFleet(namespace, cluster),
-      createReleasedFleet('restart', `${namespace}-bakes`, { policy: { waves } }, cluster),
+      aRefusedCluster(namespace, cluster),
+      createReleasedWorkload('restart', `${namespace}-bakes`, { policy: { waves } }, cluster),
     ]);
     await baking.upgrade({ version: 'v2', config: '2' }, { wait: false });
     await until('the canary serves', async () => (await baking.count('v2 2')) === 1, 180_000);
@@ -129,7 +134,7 @@ story(
 story(
   'the chart is uninstalled while a template is refused: Kubernetes goes on alone',
   async ({ namespace, cluster }) => {
-    const fleet = await aRefusedFleet(namespace, cluster);
+    const testApp = await aRefusedCluster(namespace, cluster);
     for (const args of [['leave', 'web', '-n', namespace], ['uninstall']]) {
       const { stdout, stderr } = await plugin(args);
       assert.match(
@@ -139,8 +144,8 @@ story(
       );
     }
     await onCluster('helm', 'uninstall', 'fleet-reload', '-n', SYSTEM, '--wait');
-    await fleet.scale(3);
-    await fleet.comesTo(...all(3, 'v2 wrong'));
+    await testApp.scale(3);
+    await testApp.comesTo(...all(3, 'v2 wrong'));
   },
 );
 
@@ -149,14 +154,14 @@ story(
   async ({ namespace, cluster, t }) => {
     const nodes = [1, 2, 3, 4].map((n) => `${namespace}-${n}`);
     t.after(await runMadeUpNodes(cluster, namespace, nodes));
-    const fleet = await createReleasedFleet(
+    const testApp = await createReleasedWorkload(
       'restart',
       namespace,
       { values: { kind: 'DaemonSet' }, policy: APPROVAL },
       cluster,
     );
     const versions = () =>
-      fleet
+      testApp
         .pods()
         .map((pod) =>
           isReady(pod) ? pod.metadata.labels?.['pod-template-generation'] : 'not Ready',
@@ -168,17 +173,25 @@ story(
         120_000,
       );
     await comesTo(...all(4, '1'));
-    await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
-    await fleet.awaitsApproval();
-    await staysHeld(fleet, 'daemonset/web');
+    await testApp.upgrade({ version: 'v2', config: '2' }, { wait: false });
+    await testApp.awaitsApproval();
+    await staysHeld(testApp, 'daemonset/web');
     await comesTo('1', '1', '1', '2');
     // Without a leader, the webhook recognizes the held template by this digest.
-    const template = await fleet.kubectl('get', 'daemonset/web', '-o', 'jsonpath={.spec.template}');
-    assert.equal(fleet.status().memory?.holds?.[0]?.template, digestTemplate(JSON.parse(template)));
-    const old = fleet
+    const template = await testApp.kubectl(
+      'get',
+      'daemonset/web',
+      '-o',
+      'jsonpath={.spec.template}',
+    );
+    assert.equal(
+      testApp.status().memory?.holds?.[0]?.template,
+      digestTemplate(JSON.parse(template)),
+    );
+    const old = testApp
       .pods()
       .find(({ metadata }) => metadata.labels?.['pod-template-generation'] === '1');
-    const node = await fleet.kubectl(
+    const node = await testApp.kubectl(
       'get',
       'pod',
       old?.metadata.name ?? '',
@@ -187,15 +200,15 @@ story(
     );
     // The DaemonSet wants one pod less, but keeps all four.
     await kubectl(['taint', 'node', node, 'leaving=soon:NoSchedule']);
-    await fleet.kubectl('wait', 'daemonset/web', '--for=jsonpath={.status.numberMisscheduled}=1');
-    await staysHeld(fleet, 'daemonset/web');
+    await testApp.kubectl('wait', 'daemonset/web', '--for=jsonpath={.status.numberMisscheduled}=1');
+    await staysHeld(testApp, 'daemonset/web');
     await comesTo('1', '1', '1', '2');
     await kubectl(['label', 'node', node, 'made-up-']);
     await comesTo('1', '1', '2');
-    await staysHeld(fleet, 'daemonset/web');
-    await fleet.approve();
+    await staysHeld(testApp, 'daemonset/web');
+    await testApp.approve();
     await comesTo(...all(3, '2'));
-    assert.equal(fleet.started(), 7);
+    assert.equal(testApp.started(), 7);
   },
 );
 

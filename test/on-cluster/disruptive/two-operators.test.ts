@@ -10,18 +10,18 @@ import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { applyOperator, CHART } from '../../support/operator.ts';
 import {
   all,
-  createReleasedFleet,
+  createReleasedWorkload,
   ORDERS,
-  type ReleasedFleet,
-} from '../../support/released-fleet.ts';
+  type ReleasedWorkload,
+} from '../../support/released-workload.ts';
 import { story } from '../../support/story.ts';
 
 story(
   'a cluster is split between two operators: each protects its own namespace',
   async ({ namespace, cluster, operator }) => {
     const [shop, blog] = await Promise.all([
-      createReleasedFleet('restart', `${namespace}-shop`, { policy: ORDERS }, cluster),
-      createReleasedFleet('hot', `${namespace}-blog`, { policy: ORDERS }, cluster),
+      createReleasedWorkload('restart', `${namespace}-shop`, { policy: ORDERS }, cluster),
+      createReleasedWorkload('hot', `${namespace}-blog`, { policy: ORDERS }, cluster),
     ]);
     const second = ['second', '--namespace', `${namespace}-system`];
     const values = `namespaces={${blog.namespace}},crds.install=false,defaultClass.create=false,replicas=1,webhook.replicas=1`;
@@ -54,15 +54,15 @@ story(
 );
 
 /** A good edit reaches both pods, and a bad release only one. */
-async function passAndRefuse(fleet: ReleasedFleet): Promise<void> {
-  await fleet.upgrade({ config: '2' });
-  await fleet.comesTo(...all(2, 'v1 2'));
-  await fleet.until(
+async function passAndRefuse(testApp: ReleasedWorkload): Promise<void> {
+  await testApp.upgrade({ config: '2' });
+  await testApp.comesTo(...all(2, 'v1 2'));
+  await testApp.until(
     'the edit is stable',
     ({ phase, outcome }) => phase === 'Healthy' && outcome === 'Succeeded',
   );
-  const started = fleet.started();
-  await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
-  await fleet.isRefused(...all(2, 'v1 2'));
-  assert.equal(fleet.started() - started, 1);
+  const started = testApp.started();
+  await testApp.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+  await testApp.isRefused(...all(2, 'v1 2'));
+  assert.equal(testApp.started() - started, 1);
 }

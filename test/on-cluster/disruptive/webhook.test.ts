@@ -18,9 +18,9 @@ import {
   readWebhookPaths,
 } from '../../support/injected-pods.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { page } from '../../support/nginx-fleet.ts';
+import { page } from '../../support/nginx-kind.ts';
 import { applyOperator, CHART, helm, type Operator, SYSTEM } from '../../support/operator.ts';
-import { createStartingFleet } from '../../support/starting-fleet.ts';
+import { createStartingWorkload } from '../../support/starting-workload.ts';
 import { stays } from '../../support/stays.ts';
 import { storiesOf, story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
@@ -33,16 +33,16 @@ const withTwoPods = storiesOf(injectedFleet(2));
 
 withTwoPods(
   'a flood of maximum-size reviews causes no leader change, and a rollout still succeeds',
-  async (fleet) => {
-    const { operator } = fleet;
+  async (testApp) => {
+    const { operator } = testApp;
     const before = leaderAndRestarts(operator);
     const flood = startFlood(
-      fleet.namespace,
+      testApp.namespace,
       operator.webhooks().flatMap(({ status }) => status?.podIP ?? []),
     );
     try {
       await until('reviews are answered', () => flood.answered() > 5, 60_000);
-      assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');
+      assert.equal((await testApp.rollOut(page('v2'))).status?.outcome, 'Succeeded');
     } finally {
       await flood.end();
     }
@@ -51,60 +51,63 @@ withTwoPods(
   },
 );
 
-withTwoPods('the webhook is killed again and again: a rollout ends all the same', async (fleet) => {
-  let kills = 0;
-  const kill = () => {
-    for (const pod of fleet.operator.webhooks()) {
-      try {
-        process.kill(pidOf(pod, 'webhook'), 'SIGKILL');
-        kills++;
-      } catch {
-        // The container has not restarted yet.
+withTwoPods(
+  'the webhook is killed again and again: a rollout ends all the same',
+  async (testApp) => {
+    let kills = 0;
+    const kill = () => {
+      for (const pod of testApp.operator.webhooks()) {
+        try {
+          process.kill(pidOf(pod, 'webhook'), 'SIGKILL');
+          kills++;
+        } catch {
+          // The container has not restarted yet.
+        }
       }
+    };
+    kill();
+    assert.ok(kills > 0, 'no webhook process was killed');
+    const killing = setInterval(kill, 500);
+    try {
+      assert.equal((await testApp.rollOut(page('v2'))).status?.outcome, 'Succeeded');
+    } finally {
+      clearInterval(killing);
     }
-  };
-  kill();
-  assert.ok(kills > 0, 'no webhook process was killed');
-  const killing = setInterval(kill, 500);
-  try {
-    assert.equal((await fleet.rollOut(page('v2'))).status?.outcome, 'Succeeded');
-  } finally {
-    clearInterval(killing);
-  }
-  // The killed containers are in back-off. New pods start at once.
-  const { webhooks } = fleet.operator;
-  const killed = webhooks().map(({ metadata }) => metadata.name);
-  await kubectl([
-    'delete',
-    'pod',
-    '-n',
-    SYSTEM,
-    '-l',
-    'app.kubernetes.io/name=fleet-reload-webhook',
-    '--wait=false',
-  ]);
-  const successors = () =>
-    webhooks().filter((pod) => isReady(pod) && !killed.includes(pod.metadata.name));
-  await until('two new replicas are Ready', () => successors().length === 2, 120_000);
-});
+    // The killed containers are in back-off. New pods start at once.
+    const { webhooks } = testApp.operator;
+    const killed = webhooks().map(({ metadata }) => metadata.name);
+    await kubectl([
+      'delete',
+      'pod',
+      '-n',
+      SYSTEM,
+      '-l',
+      'app.kubernetes.io/name=fleet-reload-webhook',
+      '--wait=false',
+    ]);
+    const successors = () =>
+      webhooks().filter((pod) => isReady(pod) && !killed.includes(pod.metadata.name));
+    await until('two new replicas are Ready', () => successors().length === 2, 120_000);
+  },
+);
 
 story(
   'without a leader, new pods start on stable even if the source has changed',
   async ({ namespace, cluster, operator }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 1 }, cluster);
+    const testApp = await createStartingWorkload(namespace, { replicas: 1 }, cluster);
     await kubectl(['scale', '-n', SYSTEM, 'deployment/fleet-reload', '--replicas=0']);
     await until('the operator is gone', () => operator.pods().length === 0, 60_000);
-    await fleet.edit('bad');
-    await kubectl(['scale', '-n', fleet.namespace, 'deployment/web', '--replicas=3']);
-    await fleet.waitForReadyPods(3);
+    await testApp.edit('bad');
+    await kubectl(['scale', '-n', testApp.namespace, 'deployment/web', '--replicas=3']);
+    await testApp.waitForReadyPods(3);
     // Each pod has read version 1 from its volume, its subPath mount and its variable.
-    assert.deepEqual(await fleet.responses(), Array(3).fill('1 1 1'));
+    assert.deepEqual(await testApp.responses(), Array(3).fill('1 1 1'));
   },
 );
 
 withOnePod(
   'with the webhook down, a pod starts without the sidecar, and the policy names it',
-  async (fleet) => {
+  async (testApp) => {
     await kubectl(['scale', '-n', SYSTEM, WEBHOOK, '--replicas=0']);
     // Terminating replicas still answer, so wait until they are deleted.
     await kubectl([
@@ -117,33 +120,33 @@ withOnePod(
       'app.kubernetes.io/name=fleet-reload-webhook',
       '--timeout=60s',
     ]);
-    await kubectl(['apply', '-n', fleet.namespace, '-f', '-'], aPod('late'));
-    await until('it is there', () => fleet.pods().length === 2);
-    assert.equal(hasSidecar(fleet.pod('late')), false);
+    await kubectl(['apply', '-n', testApp.namespace, '-f', '-'], aPod('late'));
+    await until('it is there', () => testApp.pods().length === 2);
+    assert.equal(hasSidecar(testApp.pod('late')), false);
 
     await kubectl(['scale', '-n', SYSTEM, WEBHOOK, '--replicas=2']);
     await kubectl(['rollout', 'status', '-n', SYSTEM, WEBHOOK, '--timeout=120s']);
-    await fleet.until(
+    await testApp.until(
       'it is counted',
       ({ pods }) => pods?.total === 2 && pods.managed === 1 && pods.connected === 1,
     );
-    assert.match(messageOf(fleet), /1 of 2 pods are not protected \(late\)/);
-    const reload = await fleet.rollOut(page('v2'));
+    assert.match(messageOf(testApp), /1 of 2 pods are not protected \(late\)/);
+    const reload = await testApp.rollOut(page('v2'));
     assert.equal(reload.status?.outcome, 'Succeeded');
     // The pod gets the sidecar when it is recreated.
     await kubectl(
-      ['replace', '--force', '--grace-period=1', '-n', fleet.namespace, '-f', '-'],
+      ['replace', '--force', '--grace-period=1', '-n', testApp.namespace, '-f', '-'],
       aPod('late'),
     );
-    await fleet.waitForReadyPods(2);
-    await fleet.until('nobody is left alone', ({ pods }) => pods?.managed === 2);
-    assert.doesNotMatch(messageOf(fleet), /no part/);
+    await testApp.waitForReadyPods(2);
+    await testApp.until('nobody is left alone', ({ pods }) => pods?.managed === 2);
+    assert.doesNotMatch(messageOf(testApp), /no part/);
   },
 );
 
 withoutPods(
   'our CA is restored after it is overwritten or the configuration is recreated',
-  async (fleet) => {
+  async (testApp) => {
     const ours = await caBundle();
     assert.notEqual(ours, '');
     await applyOperator();
@@ -153,25 +156,30 @@ withoutPods(
     await kubectl(['delete', CONFIGURATION, 'fleet-reload']);
     await applyOperator();
     await until('it is ours in the new one', async () => (await caBundle()) === ours);
-    await until('pods are injected', () => isInjected(fleet));
+    await until('pods are injected', () => isInjected(testApp));
   },
 );
 
-withoutPods('an upgrade keeps the secret paths, and a removed path is replaced', async (fleet) => {
-  const paths = await readWebhookPaths();
-  await helm('upgrade', CHART, '--reuse-values');
-  assert.deepEqual(await readWebhookPaths(), paths);
-  const remove = JSON.stringify([{ op: 'remove', path: '/webhooks/0/clientConfig/service/path' }]);
-  await kubectl(['patch', CONFIGURATION, 'fleet-reload', '--type=json', '-p', remove]);
-  await until(
-    'there is a new path',
-    async () => (await readWebhookPaths()).length === paths.length,
-  );
-  assert.notEqual((await readWebhookPaths())[0], paths[0]);
-  await until('pods are injected', () => isInjected(fleet));
-});
+withoutPods(
+  'an upgrade keeps the secret paths, and a removed path is replaced',
+  async (testApp) => {
+    const paths = await readWebhookPaths();
+    await helm('upgrade', CHART, '--reuse-values');
+    assert.deepEqual(await readWebhookPaths(), paths);
+    const remove = JSON.stringify([
+      { op: 'remove', path: '/webhooks/0/clientConfig/service/path' },
+    ]);
+    await kubectl(['patch', CONFIGURATION, 'fleet-reload', '--type=json', '-p', remove]);
+    await until(
+      'there is a new path',
+      async () => (await readWebhookPaths()).length === paths.length,
+    );
+    assert.notEqual((await readWebhookPaths())[0], paths[0]);
+    await until('pods are injected', () => isInjected(testApp));
+  },
+);
 
-withoutPods('every pod is injected during a rolling restart of the webhook', async (fleet) => {
+withoutPods('every pod is injected during a rolling restart of the webhook', async (testApp) => {
   await kubectl(['rollout', 'restart', '-n', SYSTEM, WEBHOOK]);
   let isOver = false;
   const over = kubectl(['rollout', 'status', '-n', SYSTEM, WEBHOOK, '--timeout=120s']).then(
@@ -179,23 +187,23 @@ withoutPods('every pod is injected during a rolling restart of the webhook', asy
   );
   let asked = 0;
   for (; !isOver || asked === 0; asked++)
-    assert.ok(await isInjected(fleet), `pod ${asked} was not`);
+    assert.ok(await isInjected(testApp), `pod ${asked} was not`);
   await over;
   // Wait for the last old replica to terminate.
-  await until('two replicas are there', () => fleet.operator.webhooks().length === 2, 60_000);
+  await until('two replicas are there', () => testApp.operator.webhooks().length === 2, 60_000);
   console.log(`${asked} pods were injected during the restart`);
 });
 
-withoutPods('whichever replica is killed, pods are injected', async (fleet) => {
-  for (const { metadata } of fleet.operator.webhooks()) {
+withoutPods('whichever replica is killed, pods are injected', async (testApp) => {
+  for (const { metadata } of testApp.operator.webhooks()) {
     const present = () =>
-      fleet.operator.webhooks().find((it) => it.metadata.name === metadata.name);
+      testApp.operator.webhooks().find((it) => it.metadata.name === metadata.name);
     const pod = present();
     assert.ok(pod);
     process.kill(pidOf(pod, 'webhook'), 'SIGKILL');
     // `!(missed += 1)` counts a pod without a sidecar, and is always false.
     let missed = 0;
-    await until('pods are injected', async () => (await isInjected(fleet)) || !(missed += 1));
+    await until('pods are injected', async () => (await isInjected(testApp)) || !(missed += 1));
     console.log(
       `${missed} pods would have been let in as they are after ${metadata.name} was killed`,
     );
@@ -205,13 +213,13 @@ withoutPods('whichever replica is killed, pods are injected', async (fleet) => {
       () => restartsOf(present() ?? pod, 'webhook') > restartsOf(pod, 'webhook'),
       60_000,
     );
-    await until('all are Ready', () => fleet.operator.webhooks().every(isReady), 90_000);
+    await until('all are Ready', () => testApp.operator.webhooks().every(isReady), 90_000);
   }
 });
 
 withoutPods(
   'cert-manager’s certificate in place of ours: the webhook is served by it, and its CA is left alone',
-  async (fleet) => {
+  async (testApp) => {
     const ours = await caBundle();
     const theirs = await makeAuthority(Date.now());
     const { cert, key } = await issue(theirs, [`fleet-reload-webhook.${SYSTEM}.svc`], Date.now());
@@ -231,9 +239,9 @@ withoutPods(
     await kubectl(['apply', '-f', '-'], kinds);
     await kubectl(['wait', '--for=condition=Established', '--timeout=30s', '-f', '-'], kinds);
     await applyOperator(['webhook.certManager.enabled=true']);
-    await fleet.operator.settle();
+    await testApp.operator.settle();
     await writeCaBundle(theirs.cert);
-    await until('pods are injected', () => isInjected(fleet));
+    await until('pods are injected', () => isInjected(testApp));
     await stays(
       'their CA is left alone',
       async () => (await caBundle()) === base64(theirs.cert),
@@ -241,7 +249,7 @@ withoutPods(
     );
 
     await applyOperator();
-    await fleet.operator.settle();
+    await testApp.operator.settle();
     await until('it is ours again', async () => (await caBundle()) === ours);
     await kubectl(['delete', '-f', '-'], kinds);
   },

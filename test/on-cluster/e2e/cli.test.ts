@@ -6,11 +6,11 @@
 import assert from 'node:assert/strict';
 import { parse } from 'yaml';
 import { CANARY } from '../../support/canary.ts';
-import type { Fleet } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { nginxFleet, page } from '../../support/nginx-fleet.ts';
+import { nginxKind, page } from '../../support/nginx-kind.ts';
 import { type Ended, plugin } from '../../support/plugin.ts';
 import { storiesOf } from '../../support/story.ts';
+import type { TestApp } from '../../support/test-app.ts';
 import { transcript } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
@@ -22,14 +22,14 @@ const WITH_APPROVAL = [
 const SLOW = WITH_APPROVAL.map(({ upTo }) => ({ upTo, bake: '1h' }));
 const QUICK = WITH_APPROVAL.map(({ upTo }) => ({ upTo, bake: '1s' }));
 
-const FLEET = nginxFleet({ replicas: 4, waves: WITH_APPROVAL, maxUnavailable: '50%' });
+const FLEET = nginxKind({ replicas: 4, waves: WITH_APPROVAL, maxUnavailable: '50%' });
 
 const POLICY = FLEET.manifests.policy;
 
 const story = storiesOf(FLEET);
 
-story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) => {
-  const { namespace } = fleet;
+story('a session with kubectl reload matches cli.golden.txt', async (testApp, t) => {
+  const { namespace } = testApp;
   const output = transcript('test/on-cluster/e2e/cli.golden.txt', namespace);
   const step = (title: string, act: () => Promise<void>) =>
     t.test(title, async () => {
@@ -64,11 +64,11 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
 
   await step('a doctor who finds nothing, and one who is asked for nobody', async () => {
     // Between rollouts the counts are written each ten seconds at most.
-    await fleet.until(
+    await testApp.until(
       'all sidecars are counted',
-      ({ pods }) => pods?.connected === fleet.pods().length,
+      ({ pods }) => pods?.connected === testApp.pods().length,
     );
-    assert.equal((await reload(`doctor ${fleet.pods()[0]?.metadata.name}`)).status, 0);
+    assert.equal((await reload(`doctor ${testApp.pods()[0]?.metadata.name}`)).status, 0);
     assert.equal((await reload('doctor nobody')).status, 1);
     assert.equal((await reload('doctor --system nowhere')).status, 1);
   });
@@ -116,7 +116,7 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
   );
 
   await step('a rollout that waits for approval, and is followed', async () => {
-    const rollout = await startRollout(fleet, page('v2'), /is waiting for approval/);
+    const rollout = await startRollout(testApp, page('v2'), /is waiting for approval/);
     await reload('get web');
     await reload('wait web --timeout=1s');
     await reload('approve web --wave 3');
@@ -128,13 +128,13 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
         givenUp: over.signal,
       });
       await reload("approve web --reason 'the canary looks good'");
-      assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
+      assert.equal((await testApp.ended(rollout)).status?.outcome, 'Succeeded');
       // The counts are current, because they were written with the rollout's last step.
       assert.equal((await reload('get')).status, 0);
       const { status, stdout } = await followed;
       assert.deepEqual(
         [status, stdout.trimEnd().split('\n').at(-1)],
-        [0, `web Healthy, 4 of 4 applied: ${fleet.status().message}`],
+        [0, `web Healthy, 4 of 4 applied: ${testApp.status().message}`],
       );
     } finally {
       over.abort();
@@ -142,41 +142,41 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
   });
 
   await step('a rollout that is paused, resumed, promoted and aborted', async () => {
-    await fleet.patch({ waves: SLOW });
-    const first = await startRollout(fleet, page('v3'), /is baking/);
+    await testApp.patch({ waves: SLOW });
+    const first = await startRollout(testApp, page('v3'), /is baking/);
     await reload("pause web --reason 'we look at errors'");
     await reload('resume web');
     await reload('resume web');
     await reload('promote web');
-    await fleet.until(
+    await testApp.until(
       'wave 2 bakes',
       ({ wave, bakeStartTime }) => wave === 2 && bakeStartTime !== undefined,
     );
     await reload('promote web --full');
-    assert.equal((await fleet.ended(first)).status?.outcome, 'Succeeded');
-    const second = await startRollout(fleet, page('v4'), /is baking/);
+    assert.equal((await testApp.ended(first)).status?.outcome, 'Succeeded');
+    const second = await startRollout(testApp, page('v4'), /is baking/);
     await reload("abort web --reason 'wrong day'");
-    assert.equal((await fleet.ended(second)).status?.outcome, 'Aborted');
+    assert.equal((await testApp.ended(second)).status?.outcome, 'Aborted');
     await reload('get web');
     await reload('pause web');
     await reload('wait web');
   });
 
   await step('a revision that is retried, and one that is undone', async () => {
-    await fleet.patch({ waves: QUICK });
-    const { rollout: last = 0, quarantined = [] } = fleet.status();
+    await testApp.patch({ waves: QUICK });
+    const { rollout: last = 0, quarantined = [] } = testApp.status();
     const revision = quarantined.at(-1)?.revision ?? '';
     await reload(`retry ${revision}`);
     await reload(`retry 0123456789abcdef --reason 'a hope'`);
     await reload(`retry ${revision} --reason 'the right day'`);
-    assert.equal((await fleet.ended(last + 1)).status?.outcome, 'Succeeded');
+    assert.equal((await testApp.ended(last + 1)).status?.outcome, 'Succeeded');
     await reload("undo web --reason 'v4 is slow'");
-    assert.equal((await fleet.ended(last + 2)).status?.outcome, 'Succeeded');
-    await fleet.serves('v3');
+    assert.equal((await testApp.ended(last + 2)).status?.outcome, 'Succeeded');
+    await testApp.serves('v3');
     await reload(`undo web --to 0123456789abcdef`);
     await reload('history web -o wide');
     await reload('plan web --with hack/demo/edits/1-good.yaml');
-    await reload(`diff ${fleet.status().stableRevision} ${revision}`);
+    await reload(`diff ${testApp.status().stableRevision} ${revision}`);
     await reload(`diff ${revision} 0123456789abcdef`);
   });
 
@@ -184,23 +184,23 @@ story('a session with kubectl reload matches cli.golden.txt', async (fleet, t) =
     // freeze and unfreeze take the namespace as an argument.
     await reload(`freeze ${namespace} --reason 'the audit is on'`);
     await reload(`freeze nowhere`);
-    await fleet.edit(page('v5'));
-    await fleet.until('it waits for the freeze', ({ message }) => /frozen/.test(message ?? ''));
+    await testApp.edit(page('v5'));
+    await testApp.until('it waits for the freeze', ({ message }) => /frozen/.test(message ?? ''));
     await reload('get -o wide');
-    const { rollout = 0 } = fleet.status();
+    const { rollout = 0 } = testApp.status();
     await reload(`unfreeze ${namespace}`);
     await reload(`unfreeze ${namespace}`);
     await reload('wait web --for=succeeded --timeout=1m');
     // While it was frozen, nothing began.
-    assert.equal((await fleet.ended(rollout + 1)).status?.outcome, 'Succeeded');
+    assert.equal((await testApp.ended(rollout + 1)).status?.outcome, 'Succeeded');
   });
 
   await step('a Secret, of which only names and sizes are shown', async () => {
     const revisions: string[] = [];
     for (const password of [`${CANARY} hunter2`, `${CANARY} correct horse`]) {
       await kubectl(['apply', '-n', namespace, '-f', '-'], secretAndPolicy(password));
-      await fleet.until('its revision is kept', () => {
-        const { stableRevision = '', candidateRevision = stableRevision } = fleet.status('keys');
+      await testApp.until('its revision is kept', () => {
+        const { stableRevision = '', candidateRevision = stableRevision } = testApp.status('keys');
         const isNew = candidateRevision !== '' && !revisions.includes(candidateRevision);
         if (isNew) revisions.push(candidateRevision);
         return isNew;
@@ -238,13 +238,13 @@ spec:
 }
 
 /** Applies an edit, and waits until the status matches `message`. Returns the rollout's number. */
-async function startRollout(fleet: Fleet, content: string, message: RegExp): Promise<number> {
-  const next = (fleet.status().rollout ?? 0) + 1;
-  await fleet.edit(content);
-  await fleet.until(
+async function startRollout(testApp: TestApp, content: string, message: RegExp): Promise<number> {
+  const next = (testApp.status().rollout ?? 0) + 1;
+  await testApp.edit(content);
+  await testApp.until(
     `rollout ${next} says ${message}`,
     (it) => it.rollout === next && message.test(it.message ?? ''),
   );
-  await until(`web-${next} is there`, async () => (await fleet.reload(next)) !== null);
+  await until(`web-${next} is there`, async () => (await testApp.reload(next)) !== null);
   return next;
 }

@@ -12,10 +12,10 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import type { Overview } from '../../../cli/dashboard/overview.ts';
 import { CHANGE } from '../../../crds/names.ts';
-import { makeAnew } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { plugin } from '../../support/plugin.ts';
 import { type Stage, story } from '../../support/story.ts';
+import { makeAnew } from '../../support/test-app.ts';
 
 story(
   'list, freeze and the dashboard show each context; one that does not answer holds up no other, and is no success',

@@ -11,19 +11,19 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { before, suite } from 'node:test';
 import { parse } from 'yaml';
-import { appConfig, appFleet } from '../../support/app-fleet.ts';
-import type { Fleet } from '../../support/fleet.ts';
-import { GATED_FLEET, gated } from '../../support/gated-fleet.ts';
+import { GATED_KIND, gated } from '../../support/gated-kind.ts';
 import { importImage, kubectl } from '../../support/kubectl.ts';
+import { appConfig, nodeKind } from '../../support/node-kind.ts';
 import { plugin } from '../../support/plugin.ts';
 import { prometheus } from '../../support/prometheus.ts';
-import { ask } from '../../support/starting-fleet.ts';
+import { ask } from '../../support/starting-workload.ts';
 import { storiesOf } from '../../support/story.ts';
+import type { TestApp } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 before(() => importImage('prometheus'));
 
-const story = storiesOf(GATED_FLEET);
+const story = storiesOf(GATED_KIND);
 
 const waves = (bake: string) => ({
   waves: [
@@ -33,47 +33,47 @@ const waves = (bake: string) => ({
 });
 
 /** Sends each pod 20 requests a second, until it is disposed. */
-function sendOrders(fleet: Fleet, path = () => '/orders'): Disposable {
+function sendOrders(testApp: TestApp, path = () => '/orders'): Disposable {
   return setInterval(
-    () => fleet.pods().forEach(({ status }) => void ask(`http://${status?.podIP}:8080${path()}`)),
+    () => testApp.pods().forEach(({ status }) => void ask(`http://${status?.podIP}:8080${path()}`)),
     50,
   );
 }
 
 /** Makes a bad edit, and returns the message of its rollback. */
-async function refusal(fleet: Fleet, fault: object = { failing: 0.5 }): Promise<string> {
-  const before = fleet.statuses().length;
-  await fleet.edit(appConfig('v2', fault));
+async function refusal(testApp: TestApp, fault: object = { failing: 0.5 }): Promise<string> {
+  const before = testApp.statuses().length;
+  await testApp.edit(appConfig('v2', fault));
   await until(
     'the edit is refused',
-    () => fleet.status().phase === 'Degraded' && fleet.status().outcome === 'RolledBack',
+    () => testApp.status().phase === 'Degraded' && testApp.status().outcome === 'RolledBack',
     300_000,
   );
   assert.ok(
-    fleet
+    testApp
       .statuses()
       .slice(before)
       .every(({ wave = 1, candidateRevision }) => wave === 1 || !candidateRevision),
     'no second wave opened',
   );
-  return fleet.status().message ?? '';
+  return testApp.status().message ?? '';
 }
 
 story(
   'with no gate written, an edit that fails requests is stopped by the access log, although its bake is short',
-  async (fleet) => {
-    using _ = sendOrders(fleet);
-    await fleet.patch(waves('45s'));
-    const table = async () => (await plugin(['status', '-n', fleet.namespace])).stdout;
+  async (testApp) => {
+    using _ = sendOrders(testApp);
+    await testApp.patch(waves('45s'));
+    const table = async () => (await plugin(['status', '-n', testApp.namespace])).stdout;
     assert.match(await table(), /errors \(not tried yet\)/);
     // A severe fault is refused before the status can show any rates.
-    const message = await refusal(fleet, { failing: 0.4 });
+    const message = await refusal(testApp, { failing: 0.4 });
     assert.match(
       message,
       /gate errors: web-\S+ failed \d+ of \d+ requests \(\d+ %\); 1 pod on stable failed 0 of \d+, by the access log/,
     );
     assert.ok(
-      fleet.statuses().some(({ gates }) => (gates?.[0]?.rates?.canary.length ?? 0) > 1),
+      testApp.statuses().some(({ gates }) => (gates?.[0]?.rates?.canary.length ?? 0) > 1),
       'the status showed the rates',
     );
     assert.match(await table(), /errors \(access log/);
@@ -83,20 +83,20 @@ story(
 
 story(
   'the metrics gate of docs/guides/gates.md lets an app without errors pass, and stops an edit with errors',
-  async (fleet) => {
+  async (testApp) => {
     const [advised] = parse(
       /^apiVersion[^`]*/m.exec(readFileSync('docs/guides/gates.md', 'utf8'))?.[0] ?? '',
     ).spec.gates.metrics;
-    const address = await prometheus(fleet.namespace);
-    await gated(fleet, {
+    const address = await prometheus(testApp.namespace);
+    await gated(testApp, {
       errors: { mode: 'Disabled' },
       metrics: [{ ...advised, prometheus: { ...advised.prometheus, address }, interval: '2s' }],
     });
-    using _ = sendOrders(fleet);
-    await fleet.patch(waves('20s'));
-    assert.equal((await fleet.rollOut(appConfig('v3'))).status?.outcome, 'Succeeded');
+    using _ = sendOrders(testApp);
+    await testApp.patch(waves('20s'));
+    assert.equal((await testApp.rollOut(appConfig('v3'))).status?.outcome, 'Succeeded');
     assert.match(
-      await refusal(fleet),
+      await refusal(testApp),
       /gate failed-orders: web-\S+ failed \d+ of \d+ requests .* by prometheus\.errors/,
     );
   },
@@ -104,13 +104,13 @@ story(
 
 const fleetOf = (replicas: number, bakes: string) =>
   storiesOf(
-    appFleet({ replicas, waves: bakes, maxUnavailable: 2, reloadMs: 0, source: 'ConfigMap' }),
+    nodeKind({ replicas, waves: bakes, maxUnavailable: 2, reloadMs: 0, source: 'ConfigMap' }),
   );
 const onlyPodStory = fleetOf(1, '[{ upTo: 100%, bake: 40s }]');
 const twoWaveStory = fleetOf(2, '[{ upTo: 1, bake: 30s }, { upTo: 100%, bake: 30s }]');
-const silentAppStory = storiesOf({ ...GATED_FLEET, first: appConfig('v1', { onlyCounts: true }) });
+const silentAppStory = storiesOf({ ...GATED_KIND, first: appConfig('v1', { onlyCounts: true }) });
 
-function waitForTraffic({ namespace }: Fleet): Promise<unknown> {
+function waitForTraffic({ namespace }: TestApp): Promise<unknown> {
   const readLog = () => kubectl(['logs', '-n', namespace, 'deployment/web', '-c', 'app']);
   return until(
     'the log has requests',
@@ -119,18 +119,22 @@ function waitForTraffic({ namespace }: Fleet): Promise<unknown> {
   );
 }
 
-function waitForMessage(fleet: Fleet, words: RegExp): Promise<unknown> {
-  return until(`the status says ${words}`, () => words.test(fleet.status().message ?? ''), 300_000);
+function waitForMessage(testApp: TestApp, words: RegExp): Promise<unknown> {
+  return until(
+    `the status says ${words}`,
+    () => words.test(testApp.status().message ?? ''),
+    300_000,
+  );
 }
 
 suite('signals and baselines', { concurrency: true }, () => {
-  twoWaveStory('a canary that answers 400 goes back after two intervals', async (fleet) => {
-    using _ = sendOrders(fleet);
+  twoWaveStory('a canary that answers 400 goes back after two intervals', async (testApp) => {
+    using _ = sendOrders(testApp);
     assert.match(
-      await refusal(fleet, { status: 400 }),
+      await refusal(testApp, { status: 400 }),
       /answered 400 to \d+ of \d+ requests \(100 %\)/,
     );
-    const ofFirstTry = fleet.statuses().filter(({ rollout }) => rollout === 1);
+    const ofFirstTry = testApp.statuses().filter(({ rollout }) => rollout === 1);
     assert.ok(
       ofFirstTry.every(({ gates }) => gates?.[0]?.rates === undefined),
       'no third interval',
@@ -139,87 +143,96 @@ suite('signals and baselines', { concurrency: true }, () => {
 
   silentAppStory(
     "a metrics page that nothing names is found on the probe's port",
-    async (fleet) => {
-      using _ = sendOrders(fleet);
-      await fleet.patch(waves('45s'));
+    async (testApp) => {
+      using _ = sendOrders(testApp);
+      await testApp.patch(waves('45s'));
       assert.match(
-        await refusal(fleet, { onlyCounts: true, failing: 1 }),
+        await refusal(testApp, { onlyCounts: true, failing: 1 }),
         /failed \d+ of \d+ requests .* by http_requests_total/,
       );
     },
   );
 
-  twoWaveStory('a canary that answers slowly is refused', async (fleet) => {
-    using _ = sendOrders(fleet);
-    assert.match(await refusal(fleet, { delayMs: 900 }), /answered slowly to/);
+  twoWaveStory('a canary that answers slowly is refused', async (testApp) => {
+    using _ = sendOrders(testApp);
+    assert.match(await refusal(testApp, { delayMs: 900 }), /answered slowly to/);
   });
 
-  twoWaveStory('a slower edit passes, with a finding in its Reload and in wait', async (fleet) => {
-    using _ = sendOrders(fleet);
-    const { status } = await fleet.rollOut(appConfig('v2', { delayMs: 300 }));
-    assert.deepEqual(
-      [status?.outcome, status?.waves?.[0]?.finding],
-      ['Succeeded', 'HigherLatency'],
-    );
-    assert.match(status?.message ?? '', /wave 1 passed with higher latency.*250 to 500 ms/);
-    const { stdout, stderr } = await plugin(['wait', 'web', '-n', fleet.namespace]);
-    assert.match(stdout, /250 to 500 ms/);
-    assert.match(stderr, /web: wave 1 passed with higher latency/);
-  });
+  twoWaveStory(
+    'a slower edit passes, with a finding in its Reload and in wait',
+    async (testApp) => {
+      using _ = sendOrders(testApp);
+      const { status } = await testApp.rollOut(appConfig('v2', { delayMs: 300 }));
+      assert.deepEqual(
+        [status?.outcome, status?.waves?.[0]?.finding],
+        ['Succeeded', 'HigherLatency'],
+      );
+      assert.match(status?.message ?? '', /wave 1 passed with higher latency.*250 to 500 ms/);
+      const { stdout, stderr } = await plugin(['wait', 'web', '-n', testApp.namespace]);
+      assert.match(stdout, /250 to 500 ms/);
+      assert.match(stderr, /web: wave 1 passed with higher latency/);
+    },
+  );
 
-  twoWaveStory('a good edit says what each wave saw', async (fleet) => {
-    using _ = sendOrders(fleet);
-    await fleet.edit(appConfig('v2'));
+  twoWaveStory('a good edit says what each wave saw', async (testApp) => {
+    using _ = sendOrders(testApp);
+    await testApp.edit(appConfig('v2'));
     await waitForMessage(
-      fleet,
+      testApp,
       /wave 1, .* requests; errors like stable.*median latency.*wave 2, .* like before/,
     );
   });
 
-  twoWaveStory('an idle canary is reported, and an idle workload goes back', async (fleet) => {
+  twoWaveStory('an idle canary is reported, and an idle workload goes back', async (testApp) => {
     const counter = { errors: 'errors_total', requests: 'requests_total', port: 8080 };
-    await gated(fleet, { errors: { counter } });
+    await gated(testApp, { errors: { counter } });
     const orderFromStable = async (ip = '') => {
-      if ((await GATED_FLEET.serves(ip)) === 'v1') await ask(`http://${ip}:8080/orders`);
+      if ((await GATED_KIND.serves(ip)) === 'v1') await ask(`http://${ip}:8080/orders`);
     };
     using _ = setInterval(
-      () => fleet.pods().forEach(({ status }) => void orderFromStable(status?.podIP)),
+      () => testApp.pods().forEach(({ status }) => void orderFromStable(status?.podIP)),
       200,
     );
-    await fleet.edit(appConfig('v2'));
+    await testApp.edit(appConfig('v2'));
     await waitForMessage(
-      fleet,
+      testApp,
       /^rollout \d+ \(ConfigMap [^)]+\): gate errors: 2 pods did almost no work: 0, against [\d,]+ before the change/,
     );
-    assert.match(fleet.status().waves?.[0]?.gates ?? '', /not judged: web-\S+ did almost no work/);
-    await until('the pods are back', () => fleet.status().outcome === 'RolledBack');
+    assert.match(
+      testApp.status().waves?.[0]?.gates ?? '',
+      /not judged: web-\S+ did almost no work/,
+    );
+    await until('the pods are back', () => testApp.status().outcome === 'RolledBack');
   });
 
-  onlyPodStory('an only pod that is far worse than before goes back', async (fleet) => {
-    using _ = sendOrders(fleet);
-    await waitForTraffic(fleet);
-    assert.match(await refusal(fleet, { failing: 1 }), /\(100 %\); before the change it was 0 %/);
+  onlyPodStory('an only pod that is far worse than before goes back', async (testApp) => {
+    using _ = sendOrders(testApp);
+    await waitForTraffic(testApp);
+    assert.match(await refusal(testApp, { failing: 1 }), /\(100 %\); before the change it was 0 %/);
   });
 
-  onlyPodStory('an outage that begins with an edit is not blamed on it', async (fleet) => {
+  onlyPodStory('an outage that begins with an edit is not blamed on it', async (testApp) => {
     let path = '/orders';
-    using _ = sendOrders(fleet, () => path);
-    await waitForTraffic(fleet);
-    await fleet.edit(appConfig('v2'));
-    await until('the bake has begun', () => fleet.status().bakeStartTime !== undefined);
+    using _ = sendOrders(testApp, () => path);
+    await waitForTraffic(testApp);
+    await testApp.edit(appConfig('v2'));
+    await until('the bake has begun', () => testApp.status().bakeStartTime !== undefined);
     path = '/orders?outage';
-    await waitForMessage(fleet, /the rollback did not help/);
-    await waitForMessage(fleet, /is stable: .*not judged: .* failed/);
+    await waitForMessage(testApp, /the rollback did not help/);
+    await waitForMessage(testApp, /is stable: .*not judged: .* failed/);
   });
 });
 
 /**
  * Makes a pod log failures in an unknown format, depending on its version and on those of all pods.
  */
-function sendStrangers(fleet: Fleet, fails: (own: string, all: string[]) => boolean): Disposable {
+function sendStrangers(
+  testApp: TestApp,
+  fails: (own: string, all: string[]) => boolean,
+): Disposable {
   const send = async () => {
-    const ips = fleet.pods().map(({ status }) => status?.podIP ?? '');
-    const versions = await Promise.all(ips.map((ip) => GATED_FLEET.serves(ip)));
+    const ips = testApp.pods().map(({ status }) => status?.podIP ?? '');
+    const versions = await Promise.all(ips.map((ip) => GATED_KIND.serves(ip)));
     const failing = ips.filter((_, i) => fails(versions[i] ?? '', versions));
     await Promise.all(failing.map((ip) => ask(`http://${ip}:8080/stranger`)));
   };
@@ -227,10 +240,10 @@ function sendStrangers(fleet: Fleet, fails: (own: string, all: string[]) => bool
 }
 
 suite('unknown formats', { concurrency: true }, () => {
-  twoWaveStory('a log shape stops an edit, and only readers of logs see it', async (fleet) => {
-    using _ = sendStrangers(fleet, (version) => version === 'v2');
-    assert.match(await refusal(fleet, {}), /by log lines that say failure/);
-    const inNamespace = ['-n', fleet.namespace];
+  twoWaveStory('a log shape stops an edit, and only readers of logs see it', async (testApp) => {
+    using _ = sendStrangers(testApp, (version) => version === 'v2');
+    assert.match(await refusal(testApp, {}), /by log lines that say failure/);
+    const inNamespace = ['-n', testApp.namespace];
     await until('the plugin quotes the shape', async () =>
       (await plugin(['get', 'web', ...inNamespace])).stdout.includes('like: peer <_> was refused'),
     );
@@ -240,13 +253,13 @@ suite('unknown formats', { concurrency: true }, () => {
     );
   });
 
-  twoWaveStory('an edit that splits a cluster goes back, and its advice works', async (fleet) => {
-    using _ = sendStrangers(fleet, (_own, all) => all.includes('v1') && all.includes('v2'));
-    await fleet.patch(waves('2m'));
-    assert.match(await refusal(fleet, {}), /all at once: .*fleetreload.dev\/urgent, and retry/);
-    const inNamespace = ['-n', fleet.namespace];
+  twoWaveStory('an edit that splits a cluster goes back, and its advice works', async (testApp) => {
+    using _ = sendStrangers(testApp, (_own, all) => all.includes('v1') && all.includes('v2'));
+    await testApp.patch(waves('2m'));
+    assert.match(await refusal(testApp, {}), /all at once: .*fleetreload.dev\/urgent, and retry/);
+    const inNamespace = ['-n', testApp.namespace];
     await kubectl(['annotate', 'cm/web-config', 'fleetreload.dev/urgent=split', ...inNamespace]);
     await plugin(['retry', 'web', '--reason=split', ...inNamespace]);
-    await waitForMessage(fleet, /is stable: .*urgent/);
+    await waitForMessage(testApp, /is stable: .*urgent/);
   });
 });

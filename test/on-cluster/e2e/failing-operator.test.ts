@@ -9,9 +9,9 @@ import { SYSTEM } from '../../support/operator.ts';
 import {
   APPROVAL,
   all,
-  createReleasedFleet,
-  type ReleasedFleet,
-} from '../../support/released-fleet.ts';
+  createReleasedWorkload,
+  type ReleasedWorkload,
+} from '../../support/released-workload.ts';
 import { stays } from '../../support/stays.ts';
 import { type Stage, story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
@@ -26,20 +26,25 @@ for (const kind of ['Deployment', 'StatefulSet']) {
     `while status writes are refused, a ${kind} awaits its approval, scales down, and takes the next template`,
     async (stage) => {
       const shape = { values: { kind, replicas: 3 }, policy: APPROVAL };
-      const fleet = await createReleasedFleet('restart', stage.namespace, shape, stage.cluster);
-      await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
-      await fleet.awaitsApproval();
-      assert.equal(expiryOf(fleet), null);
-      await refuseWrites(stage, fleet);
+      const testApp = await createReleasedWorkload(
+        'restart',
+        stage.namespace,
+        shape,
+        stage.cluster,
+      );
+      await testApp.upgrade({ version: 'v2', config: '2' }, { wait: false });
+      await testApp.awaitsApproval();
+      assert.equal(expiryOf(testApp), null);
+      await refuseWrites(stage, testApp);
 
-      const before = fleet.pods().length;
-      await fleet.upgrade({ replicas: 2 }, { wait: false });
-      await until('a pod is gone', () => fleet.pods().length < before);
+      const before = testApp.pods().length;
+      await testApp.upgrade({ replicas: 2 }, { wait: false });
+      await until('a pod is gone', () => testApp.pods().length < before);
       // The webhook takes over after 30 s.
-      await stays('no pod is started', () => fleet.started() === 4, 50_000);
+      await stays('no pod is started', () => testApp.started() === 4, 50_000);
 
-      await fleet.upgrade({ version: 'v3', config: '3' }, { wait: false });
-      await fleet.comesTo(...all(2, 'v3 3'));
+      await testApp.upgrade({ version: 'v3', config: '3' }, { wait: false });
+      await testApp.comesTo(...all(2, 'v3 3'));
     },
   );
 
@@ -47,23 +52,31 @@ for (const kind of ['Deployment', 'StatefulSet']) {
     `the hold of a baking ${kind} is renewed, and expires while status writes are refused`,
     async (stage) => {
       const shape = { values: { kind }, policy: LONG_BAKE };
-      const fleet = await createReleasedFleet('restart', stage.namespace, shape, stage.cluster);
-      await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
-      await fleet.until('the canary is baking', ({ bakeStartTime }) => bakeStartTime !== undefined);
-      const first = expiryOf(fleet) ?? Infinity;
-      await fleet.until('the lease is renewed', () => (expiryOf(fleet) ?? 0) > first);
-      assert.equal(fleet.started(), 3);
+      const testApp = await createReleasedWorkload(
+        'restart',
+        stage.namespace,
+        shape,
+        stage.cluster,
+      );
+      await testApp.upgrade({ version: 'v2', config: '2' }, { wait: false });
+      await testApp.until(
+        'the canary is baking',
+        ({ bakeStartTime }) => bakeStartTime !== undefined,
+      );
+      const first = expiryOf(testApp) ?? Infinity;
+      await testApp.until('the lease is renewed', () => (expiryOf(testApp) ?? 0) > first);
+      assert.equal(testApp.started(), 3);
 
-      await refuseWrites(stage, fleet);
+      await refuseWrites(stage, testApp);
       // This stands for ten minutes without a renewal.
       const expire = [
         { op: 'replace', path: '/status/memory/holds/0/expiresAt', value: Date.now() },
       ];
-      await fleet.kubectl('patch', ...STATUS, '--type=json', '-p', JSON.stringify(expire));
+      await testApp.kubectl('patch', ...STATUS, '--type=json', '-p', JSON.stringify(expire));
       // A StatefulSet's controller backs off for minutes after refused deletes.
       if (kind === 'StatefulSet')
-        await fleet.kubectl('annotate', 'statefulset/web', 'example.com/touched=true');
-      await fleet.comesTo(...all(2, 'v2 2'));
+        await testApp.kubectl('annotate', 'statefulset/web', 'example.com/touched=true');
+      await testApp.comesTo(...all(2, 'v2 2'));
     },
   );
 }
@@ -71,23 +84,23 @@ for (const kind of ['Deployment', 'StatefulSet']) {
 story(
   'while the operator may not write ReplicaSets, a template that needs no waves still rolls out',
   async (stage) => {
-    const fleet = await createReleasedFleet('restart', stage.namespace, {}, stage.cluster);
-    const set = (await fleet.kubectl('get', 'replicasets', '-o', 'name')).trim();
-    await refuseWrites(stage, fleet, 'replicasets', [set]);
-    await fleet.kubectl('rollout', 'restart', 'deployment/web');
-    await until('both pods have a successor', () => fleet.started() === 4, 180_000);
-    await fleet.comesTo(...all(2, 'v1 1'));
+    const testApp = await createReleasedWorkload('restart', stage.namespace, {}, stage.cluster);
+    const set = (await testApp.kubectl('get', 'replicasets', '-o', 'name')).trim();
+    await refuseWrites(stage, testApp, 'replicasets', [set]);
+    await testApp.kubectl('rollout', 'restart', 'deployment/web');
+    await until('both pods have a successor', () => testApp.started() === 4, 180_000);
+    await testApp.comesTo(...all(2, 'v1 1'));
   },
 );
 
-function expiryOf(fleet: ReleasedFleet): number | null | undefined {
-  return fleet.status().memory?.holds?.[0]?.expiresAt;
+function expiryOf(testApp: ReleasedWorkload): number | null | undefined {
+  return testApp.status().memory?.holds?.[0]?.expiresAt;
 }
 
 /** Refuses the operator's updates of `resource`, and waits until a dry run on `example` fails. */
 async function refuseWrites(
   { namespace, t }: Stage,
-  fleet: ReleasedFleet,
+  testApp: ReleasedWorkload,
   resource = 'reloadpolicies/status',
   example = STATUS,
 ): Promise<void> {
@@ -109,7 +122,7 @@ spec: { policyName: ${namespace}, validationActions: [Deny] }
   await kubectl(['apply', '-f', '-'], rules);
   t.after(() => kubectl(['delete', '-f', '-'], rules));
   await until('the API server knows the rule', () =>
-    fleet.kubectl('patch', ...example, '--type=merge', '-p', '{}', '--dry-run=server').then(
+    testApp.kubectl('patch', ...example, '--type=merge', '-p', '{}', '--dry-run=server').then(
       () => false,
       (error: Error) => error.message.includes(REFUSAL),
     ),

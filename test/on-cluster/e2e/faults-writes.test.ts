@@ -6,59 +6,59 @@
  */
 
 import assert from 'node:assert/strict';
-import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
+import { appConfig, nodeKind } from '../../support/node-kind.ts';
 import { atRest, succeeds } from '../../support/one-rollout.ts';
 import { storiesOf } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
 const WAVES = '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]';
 const story = storiesOf(
-  appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' }),
+  nodeKind({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 700, source: 'ConfigMap' }),
 );
 
 story(
   'a quota that blocks storing the revision pauses the policy with the quota error, until the quota is removed',
-  async (fleet) => {
-    const start = await atRest(fleet);
+  async (testApp) => {
+    const start = await atRest(testApp);
     const quota = {
       apiVersion: 'v1',
       kind: 'ResourceQuota',
       metadata: { name: 'tight' },
       spec: { hard: { 'count/configmaps': '1' } },
     };
-    await kubectl(['apply', '-n', fleet.namespace, '-f', '-'], JSON.stringify(quota));
+    await kubectl(['apply', '-n', testApp.namespace, '-f', '-'], JSON.stringify(quota));
     const getQuotaUsage = [
       'get',
       'resourcequota/tight',
       '-n',
-      fleet.namespace,
+      testApp.namespace,
       '-o',
       'jsonpath={.status.used}',
     ];
     try {
       await until('the quota counts', async () => (await kubectl(getQuotaUsage)) !== '', 60_000);
-      await fleet.edit(appConfig('v2'));
-      const { message } = await fleet.until('it is Paused', ({ phase }) => phase === 'Paused');
+      await testApp.edit(appConfig('v2'));
+      const { message } = await testApp.until('it is Paused', ({ phase }) => phase === 'Paused');
       assert.match(message ?? '', /exceeded quota: tight/);
-      await fleet.assertNoReloadsSince(start.old);
-      assert.equal(fleet.status().rollout, start.rollout - 1);
+      await testApp.assertNoReloadsSince(start.old);
+      assert.equal(testApp.status().rollout, start.rollout - 1);
     } finally {
-      await kubectl(['delete', 'resourcequota', 'tight', '-n', fleet.namespace]);
+      await kubectl(['delete', 'resourcequota', 'tight', '-n', testApp.namespace]);
     }
-    await succeeds(fleet, start, 'v2');
+    await succeeds(testApp, start, 'v2');
   },
 );
 
 story(
   'somebody writes to the policy all the time: the rollout ends, and no transition is lost',
-  async (fleet) => {
-    const start = await atRest(fleet);
-    const policy = `/apis/fleetreload.dev/v1alpha1/namespaces/${fleet.namespace}/reloadpolicies/web`;
+  async (testApp) => {
+    const start = await atRest(testApp);
+    const policy = `/apis/fleetreload.dev/v1alpha1/namespaces/${testApp.namespace}/reloadpolicies/web`;
     let [writes, isOver] = [0, false];
     const write = async () => {
       while (!isOver)
-        await fleet.cluster.kube.patch(
+        await testApp.cluster.kube.patch(
           policy,
           { metadata: { annotations: { n: String(writes++) } } },
           'merge',
@@ -67,8 +67,8 @@ story(
     // On a busy machine, one writer alone is too slow for a storm.
     const storm = Promise.all([write(), write(), write(), write()]);
     try {
-      await fleet.edit(appConfig('v2'));
-      const reload = await fleet.ended(start.rollout);
+      await testApp.edit(appConfig('v2'));
+      const reload = await testApp.ended(start.rollout);
       assert.deepEqual(
         reload.status?.waves?.map(({ pods }) => pods),
         [1, 2],
@@ -77,7 +77,7 @@ story(
       isOver = true;
       await storm;
     }
-    await succeeds(fleet, start, 'v2');
+    await succeeds(testApp, start, 'v2');
     assert.ok(writes > 50, `only ${writes} writes: there was no storm`);
   },
 );

@@ -14,8 +14,6 @@ import { parse, parseAllDocuments } from 'yaml';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { ARGO_CD_FILE } from '../../../hack/generate/charts.ts';
-import { appConfig, appFleet } from '../../support/app-fleet.ts';
-import { type Fleet, makeAnew } from '../../support/fleet.ts';
 import {
   action,
   createdBy,
@@ -25,25 +23,27 @@ import {
   seen,
 } from '../../support/gitops.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
+import { appConfig, nodeKind } from '../../support/node-kind.ts';
 import { SYSTEM } from '../../support/operator.ts';
 import { createRequest, untilAnswered } from '../../support/requests.ts';
 import { stays } from '../../support/stays.ts';
 import { storiesOf, story } from '../../support/story.ts';
+import { makeAnew, type TestApp } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s, approval: Required }]';
 
 const fleetOf = (replicas: number) =>
-  appFleet({ replicas, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'ConfigMap' });
+  nodeKind({ replicas, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'ConfigMap' });
 const withoutPods = storiesOf(fleetOf(0));
 const withOnePod = storiesOf(fleetOf(1));
 const withTwoPods = storiesOf(fleetOf(2));
 
-withoutPods('a policy whose spec has not been reconciled yet is in progress', async (fleet) => {
-  const { apiVersion, kind, spec } = await policyOf(fleet);
+withoutPods('a policy whose spec has not been reconciled yet is in progress', async (testApp) => {
+  const { apiVersion, kind, spec } = await policyOf(testApp);
   const newPolicy = { apiVersion, kind, metadata: { name: 'new' }, spec };
   const created = await kubectl(
-    ['create', '-n', fleet.namespace, '--dry-run=server', '-o', 'json', '-f', '-'],
+    ['create', '-n', testApp.namespace, '--dry-run=server', '-o', 'json', '-f', '-'],
     JSON.stringify(newPolicy),
   );
   await assertHealth(
@@ -52,7 +52,7 @@ withoutPods('a policy whose spec has not been reconciled yet is in progress', as
     /^the operator has not looked at it yet$/,
   );
 
-  const { metadata, ...rest } = await policyOf(fleet);
+  const { metadata, ...rest } = await policyOf(testApp);
   const withNewerSpec = {
     ...rest,
     metadata: { ...metadata, generation: (metadata.generation ?? 0) + 1 },
@@ -64,21 +64,21 @@ withoutPods('a policy whose spec has not been reconciled yet is in progress', as
   );
 });
 
-withOnePod('a stable policy is healthy for Argo CD, kstatus and kubectl wait', async (fleet) => {
-  const policy = await policyOf(fleet);
+withOnePod('a stable policy is healthy for Argo CD, kstatus and kubectl wait', async (testApp) => {
+  const policy = await policyOf(testApp);
   await assertHealth(policy, { argoCd: 'Healthy', kstatus: 'Current' }, /^the sources are at /);
   assert.deepEqual(await enabled(policy), ['pause']);
-  await assertCondition(fleet, 'Ready');
+  await assertCondition(testApp, 'Ready');
 });
 
 withTwoPods(
   'during a bake, the policy and the Reload that it owns are in progress',
-  async (fleet) => {
-    await fleet.patch({ waves: waves('1h') });
-    const rollout = await startRollout(fleet, 'v2', /is baking/);
-    const policy = await policyOf(fleet);
+  async (testApp) => {
+    await testApp.patch({ waves: waves('1h') });
+    const rollout = await startRollout(testApp, 'v2', /is baking/);
+    const policy = await policyOf(testApp);
     await assertHealth(policy, { argoCd: 'Progressing', kstatus: 'InProgress' }, /is baking/);
-    const reload = await reloadOf(fleet, rollout);
+    const reload = await reloadOf(testApp, rollout);
     await assertHealth(reload, { argoCd: 'Progressing' }, /^the sources changed$/);
     assert.deepEqual(await enabled(reload), ['abort', 'approve', 'pause', 'promote', 'retry']);
     const owners = (
@@ -92,21 +92,21 @@ withTwoPods(
 
 withTwoPods(
   'the pause action suspends a rollout, and the resume action continues it',
-  async (fleet) => {
-    await fleet.patch({ waves: waves('1h') });
-    const rollout = await startRollout(fleet, 'v2', /is baking/);
-    await runAction(fleet, rollout, 'pause', { reason: 'we look at errors' });
-    await fleet.until('it is paused', ({ phase }) => phase === 'Paused');
+  async (testApp) => {
+    await testApp.patch({ waves: waves('1h') });
+    const rollout = await startRollout(testApp, 'v2', /is baking/);
+    await runAction(testApp, rollout, 'pause', { reason: 'we look at errors' });
+    await testApp.until('it is paused', ({ phase }) => phase === 'Paused');
     await assertHealth(
-      await policyOf(fleet),
+      await policyOf(testApp),
       { argoCd: 'Suspended', kstatus: 'InProgress' },
       /paused by field manager \S+: we look at errors/,
     );
     await until(
       'its Reload says so',
-      async () => (await reloadOf(fleet, rollout)).status?.actions !== undefined,
+      async () => (await reloadOf(testApp, rollout)).status?.actions !== undefined,
     );
-    const reload = await reloadOf(fleet, rollout);
+    const reload = await reloadOf(testApp, rollout);
     await assertHealth(
       reload,
       { argoCd: 'Suspended' },
@@ -115,30 +115,30 @@ withTwoPods(
     assert.ok(
       (await enabled(reload)).includes('resume') && !(await enabled(reload)).includes('pause'),
     );
-    await runAction(fleet, rollout, 'resume');
-    await fleet.until('it goes on', ({ phase }) => phase === 'Progressing');
+    await runAction(testApp, rollout, 'resume');
+    await testApp.until('it goes on', ({ phase }) => phase === 'Progressing');
   },
 );
 
 withTwoPods(
   'a wave that waits for approval is suspended; the action approves no wave but the one that is named',
-  async (fleet) => {
-    const rollout = await startRollout(fleet, 'v2', /is waiting for approval/);
+  async (testApp) => {
+    const rollout = await startRollout(testApp, 'v2', /is waiting for approval/);
     await assertHealth(
-      await policyOf(fleet),
+      await policyOf(testApp),
       { argoCd: 'Suspended', kstatus: 'InProgress' },
       /wave 2 of 2 is waiting for approval/,
     );
-    await assert.rejects(runAction(fleet, rollout, 'approve'), /specify the wave to approve/);
-    await runAction(fleet, rollout, 'approve', { wave: '2', reason: 'the canary looks good' });
-    const { status } = await fleet.ended(rollout);
+    await assert.rejects(runAction(testApp, rollout, 'approve'), /specify the wave to approve/);
+    await runAction(testApp, rollout, 'approve', { wave: '2', reason: 'the canary looks good' });
+    const { status } = await testApp.ended(rollout);
     assert.equal(status?.outcome, 'Succeeded', status?.message);
     await assertHealth(
-      await policyOf(fleet),
+      await policyOf(testApp),
       { argoCd: 'Healthy', kstatus: 'Current' },
       /is stable: 2 pods stayed Ready/,
     );
-    const reload = await reloadOf(fleet, rollout);
+    const reload = await reloadOf(testApp, rollout);
     await assertHealth(reload, { argoCd: 'Healthy' }, /./);
     assert.deepEqual(await enabled(reload), []);
   },
@@ -146,34 +146,37 @@ withTwoPods(
 
 withTwoPods(
   'the promote action finishes a rollout, overriding an earlier promotion by another user',
-  async (fleet) => {
-    await fleet.patch({ waves: waves('1h') });
-    const rollout = await startRollout(fleet, 'v2', /is baking/);
-    await createRequest(fleet, { action: 'Promote', rollout, wave: 1 });
-    await assert.rejects(runAction(fleet, rollout, 'promote', { wave: 'two' }), /must be a number/);
-    await runAction(fleet, rollout, 'promote');
-    const { status } = await fleet.ended(rollout);
+  async (testApp) => {
+    await testApp.patch({ waves: waves('1h') });
+    const rollout = await startRollout(testApp, 'v2', /is baking/);
+    await createRequest(testApp, { action: 'Promote', rollout, wave: 1 });
+    await assert.rejects(
+      runAction(testApp, rollout, 'promote', { wave: 'two' }),
+      /must be a number/,
+    );
+    await runAction(testApp, rollout, 'promote');
+    const { status } = await testApp.ended(rollout);
     assert.equal(status?.outcome, 'Succeeded', status?.message);
-    await fleet.serves('v2');
+    await testApp.serves('v2');
   },
 );
 
 withOnePod(
   'a refused edit is degraded, and the retry action retries it without writing to the source',
-  async (fleet) => {
-    const refused = await fleet.rollOut(appConfig('v2', { refuse: 'no such backend' }));
+  async (testApp) => {
+    const refused = await testApp.rollOut(appConfig('v2', { refuse: 'no such backend' }));
     const rollout = refused.spec.rollout ?? 0;
     await assertHealth(
-      await policyOf(fleet),
+      await policyOf(testApp),
       { argoCd: 'Degraded', kstatus: 'Failed' },
       /no such backend/,
     );
-    await assertCondition(fleet, 'Stalled');
+    await assertCondition(testApp, 'Stalled');
     await assertHealth(refused, { argoCd: 'Degraded' }, /no such backend/);
     assert.deepEqual(await enabled(refused), ['retry']);
-    await runAction(fleet, rollout, 'retry', { reason: 'it is there now' });
+    await runAction(testApp, rollout, 'retry', { reason: 'it is there now' });
     assert.equal(
-      (await fleet.ended(rollout + 1)).spec.reason.replace(/field manager [^ :]+/, 'somebody'),
+      (await testApp.ended(rollout + 1)).spec.reason.replace(/field manager [^ :]+/, 'somebody'),
       'retried by somebody: it is there now',
     );
     const source = JSON.parse(
@@ -182,7 +185,7 @@ withOnePod(
         'configmap',
         'web-config',
         '-n',
-        fleet.namespace,
+        testApp.namespace,
         '-o',
         'json',
         '--show-managed-fields',
@@ -195,67 +198,67 @@ withOnePod(
   },
 );
 
-withTwoPods('the abort action rolls back and leaves the policy degraded', async (fleet) => {
-  await fleet.patch({ waves: waves('1h') });
-  const rollout = await startRollout(fleet, 'v2', /is baking/);
-  await runAction(fleet, rollout, 'abort', { reason: 'wrong cluster' });
-  const aborted = await fleet.ended(rollout);
+withTwoPods('the abort action rolls back and leaves the policy degraded', async (testApp) => {
+  await testApp.patch({ waves: waves('1h') });
+  const rollout = await startRollout(testApp, 'v2', /is baking/);
+  await runAction(testApp, rollout, 'abort', { reason: 'wrong cluster' });
+  const aborted = await testApp.ended(rollout);
   assert.equal(aborted.status?.outcome, 'Aborted');
   await assertHealth(aborted, { argoCd: 'Degraded' }, /wrong cluster/);
   await assertHealth(
-    await policyOf(fleet),
+    await policyOf(testApp),
     { argoCd: 'Degraded', kstatus: 'Failed' },
     /wrong cluster/,
   );
-  await fleet.serves('v1');
+  await testApp.serves('v1');
 });
 
-withOnePod('a frozen or paused policy with a pending edit is suspended', async (fleet) => {
-  await kubectl(['annotate', 'ns', fleet.namespace, 'fleetreload.dev/freeze=the audit is on']);
-  await fleet.edit(appConfig('v2'));
-  await fleet.until('it is frozen', ({ message }) => /the audit is on/.test(message ?? ''));
+withOnePod('a frozen or paused policy with a pending edit is suspended', async (testApp) => {
+  await kubectl(['annotate', 'ns', testApp.namespace, 'fleetreload.dev/freeze=the audit is on']);
+  await testApp.edit(appConfig('v2'));
+  await testApp.until('it is frozen', ({ message }) => /the audit is on/.test(message ?? ''));
   await assertHealth(
-    await policyOf(fleet),
+    await policyOf(testApp),
     { argoCd: 'Suspended', kstatus: 'InProgress' },
     /frozen: the audit is on/,
   );
 
-  await patchAsArgoCd('rp', 'web', fleet, await action('pause', await policyOf(fleet)));
-  await kubectl(['annotate', 'ns', fleet.namespace, 'fleetreload.dev/freeze-']);
-  await fleet.until('it is paused', ({ message }) => /the policy is paused/.test(message ?? ''));
-  const paused = await policyOf(fleet);
+  await patchAsArgoCd('rp', 'web', testApp, await action('pause', await policyOf(testApp)));
+  await kubectl(['annotate', 'ns', testApp.namespace, 'fleetreload.dev/freeze-']);
+  await testApp.until('it is paused', ({ message }) => /the policy is paused/.test(message ?? ''));
+  const paused = await policyOf(testApp);
   await assertHealth(
     paused,
     { argoCd: 'Suspended', kstatus: 'InProgress' },
     /the policy is paused/,
   );
   assert.deepEqual(await enabled(paused), ['resume']);
-  await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
-  const next = (fleet.status().rollout ?? 0) + 1;
-  await patchAsArgoCd('rp', 'web', fleet, await action('resume', await policyOf(fleet)));
-  assert.equal((await fleet.ended(next)).status?.outcome, 'Succeeded');
+  await testApp.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
+  const next = (testApp.status().rollout ?? 0) + 1;
+  await patchAsArgoCd('rp', 'web', testApp, await action('resume', await policyOf(testApp)));
+  assert.equal((await testApp.ended(next)).status?.outcome, 'Succeeded');
 });
 
-withOnePod('a misconfigured policy is degraded', async (fleet) => {
-  await fleet.patch({
+withOnePod('a misconfigured policy is degraded', async (testApp) => {
+  await testApp.patch({
     windows: [{ cron: '0 2 31 2 *', duration: '1h', timeZone: 'Europe/Nowhere' }],
   });
-  await fleet.edit(appConfig('v2'));
-  await fleet.until('it is stalled', ({ phase }) => phase === 'Degraded');
+  await testApp.edit(appConfig('v2'));
+  await testApp.until('it is stalled', ({ phase }) => phase === 'Degraded');
   await assertHealth(
-    await policyOf(fleet),
+    await policyOf(testApp),
     { argoCd: 'Degraded', kstatus: 'Failed' },
     /Europe\/Nowhere/,
   );
 });
 
-withoutPods('a refused request is degraded', async (fleet) => {
-  const name = await createRequest(fleet, {
+withoutPods('a refused request is degraded', async (testApp) => {
+  const name = await createRequest(testApp, {
     action: 'Undo',
     revision: '0123456789abcdef',
     reason: 'just so',
   });
-  await assertHealth(await untilAnswered(fleet, name), { argoCd: 'Degraded' }, /^refused: /);
+  await assertHealth(await untilAnswered(testApp, name), { argoCd: 'Degraded' }, /^refused: /);
 });
 
 story(
@@ -328,26 +331,27 @@ story('the documented command adds the scripts to argocd-cm', async ({ namespace
   });
 });
 
-withOnePod('Reloads survive when their policy is pruned', async (fleet) => {
-  await fleet.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
-  for (const version of ['v2', 'v3']) await fleet.rollOut(appConfig(version));
+withOnePod('Reloads survive when their policy is pruned', async (testApp) => {
+  await testApp.patch({ waves: [{ upTo: '100%', bake: '0s' }] });
+  for (const version of ['v2', 'v3']) await testApp.rollOut(appConfig(version));
   const names = async () =>
-    (await kubectl(['get', 'rl', '-n', fleet.namespace, '-o', 'name'])).trim().split('\n');
+    (await kubectl(['get', 'rl', '-n', testApp.namespace, '-o', 'name'])).trim().split('\n');
   const before = await names();
-  const uid = (await policyOf(fleet)).metadata.uid;
+  const uid = (await policyOf(testApp)).metadata.uid;
   await kubectl([
     'delete',
     'rp',
     'web',
     '-n',
-    fleet.namespace,
+    testApp.namespace,
     '--cascade=foreground',
     '--timeout=30s',
   ]);
   const owners = 'jsonpath={.items[*].metadata.ownerReferences[*].uid}';
   await until(
     'no Reload is owned by it any more',
-    async () => !(await kubectl(['get', 'rl', '-n', fleet.namespace, '-o', owners])).includes(uid),
+    async () =>
+      !(await kubectl(['get', 'rl', '-n', testApp.namespace, '-o', owners])).includes(uid),
     60_000,
   );
   await stays('all of them are there', async () => (await names()).length === before.length, 1000);
@@ -387,7 +391,7 @@ async function assertHealth(
 }
 
 /** Asserts with `kubectl wait` that the condition is already true. */
-async function assertCondition({ namespace }: Fleet, condition: string): Promise<void> {
+async function assertCondition({ namespace }: TestApp, condition: string): Promise<void> {
   await kubectl([
     'wait',
     '-n',
@@ -398,25 +402,25 @@ async function assertCondition({ namespace }: Fleet, condition: string): Promise
   ]);
 }
 
-async function startRollout(fleet: Fleet, version: string, message: RegExp): Promise<number> {
-  const rollout = (fleet.status().rollout ?? 0) + 1;
-  await fleet.edit(appConfig(version));
-  await fleet.until(
+async function startRollout(testApp: TestApp, version: string, message: RegExp): Promise<number> {
+  const rollout = (testApp.status().rollout ?? 0) + 1;
+  await testApp.edit(appConfig(version));
+  await testApp.until(
     `rollout ${rollout} says ${message}`,
     (it) => it.rollout === rollout && message.test(it.message ?? ''),
   );
-  await until(`web-${rollout} is there`, async () => (await fleet.reload(rollout)) !== null);
+  await until(`web-${rollout} is there`, async () => (await testApp.reload(rollout)) !== null);
   return rollout;
 }
 
 /** Runs an action as Argo CD does: it creates the object that the script returns. */
 async function runAction(
-  fleet: Fleet,
+  testApp: TestApp,
   rollout: number,
   name: string,
   parameters: Parameters = {},
 ): Promise<void> {
-  const reload = await reloadOf(fleet, rollout);
+  const reload = await reloadOf(testApp, rollout);
   assert.ok((await enabled(reload)).includes(name), `${name} is in the menu`);
   const request = JSON.stringify(await createdBy(name, reload, parameters));
   await kubectl(['create', '--field-manager=argocd-server', '-f', '-'], request);
@@ -425,7 +429,7 @@ async function runAction(
 async function patchAsArgoCd(
   kind: string,
   name: string,
-  { namespace }: Fleet,
+  { namespace }: TestApp,
   patch: object,
 ): Promise<void> {
   const manager = '--field-manager=argocd-server';
@@ -442,13 +446,13 @@ async function patchAsArgoCd(
   ]);
 }
 
-async function policyOf({ namespace }: Fleet): Promise<ReloadPolicy> {
+async function policyOf({ namespace }: TestApp): Promise<ReloadPolicy> {
   return JSON.parse(
     await kubectl(['get', 'rp', 'web', '-n', namespace, '-o', 'json', '--show-managed-fields']),
   ) as ReloadPolicy;
 }
 
-async function reloadOf({ namespace }: Fleet, rollout: number): Promise<Reload> {
+async function reloadOf({ namespace }: TestApp, rollout: number): Promise<Reload> {
   return JSON.parse(
     await kubectl([
       'get',

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import type { Pod } from '../../support/containers.ts';
-import { each, since } from '../../support/fleet.ts';
 import {
   aPod,
   CONFIGURATION,
@@ -13,10 +12,11 @@ import {
   messageOf,
 } from '../../support/injected-pods.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { page } from '../../support/nginx-fleet.ts';
+import { page } from '../../support/nginx-kind.ts';
 import { SYSTEM } from '../../support/operator.ts';
-import { ask } from '../../support/starting-fleet.ts';
+import { ask } from '../../support/starting-workload.ts';
 import { storiesOf, story } from '../../support/story.ts';
+import { each, since } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const withoutPods = storiesOf(injectedFleet(0));
@@ -25,52 +25,52 @@ const withTwoPods = storiesOf(injectedFleet(2));
 
 withTwoPods(
   'a Deployment that mounts its ConfigMap is injected: its pods boot on the files, and a rollout reaches them',
-  async (fleet) => {
-    for (const pod of fleet.pods()) assert.ok(hasSidecar(pod), pod.metadata.name);
-    await fleet.serves('v1');
-    const reloadsBefore = fleet.reloadCounts();
-    const reload = await fleet.rollOut(page('v2'));
+  async (testApp) => {
+    for (const pod of testApp.pods()) assert.ok(hasSidecar(pod), pod.metadata.name);
+    await testApp.serves('v1');
+    const reloadsBefore = testApp.reloadCounts();
+    const reload = await testApp.rollOut(page('v2'));
     assert.equal(reload.status?.outcome, 'Succeeded');
-    await fleet.serves('v2');
-    assert.deepEqual(since(reloadsBefore, fleet.reloadCounts()), each(reloadsBefore, 1));
+    await testApp.serves('v2');
+    assert.deepEqual(since(reloadsBefore, testApp.reloadCounts()), each(reloadsBefore, 1));
   },
 );
 
 withOnePod(
   "a pod that cannot be injected runs unchanged, with a warning, one Event, and its name in the policy's status",
-  async (fleet) => {
-    const reloadsBefore = fleet.reloadCounts();
+  async (testApp) => {
+    const reloadsBefore = testApp.reloadCounts();
     const warnings = await kubectlWarnings(
-      ['apply', '-n', fleet.namespace, '-f', '-'],
+      ['apply', '-n', testApp.namespace, '-f', '-'],
       aPod('odd-0', BY_SUB_PATH),
     );
     assert.match(warnings, /^Warning: fleet-reload leaves this pod as it is: .*subPath/m);
-    await kubectl(['apply', '-n', fleet.namespace, '-f', '-'], aPod('odd-1', BY_SUB_PATH));
+    await kubectl(['apply', '-n', testApp.namespace, '-f', '-'], aPod('odd-1', BY_SUB_PATH));
 
-    const { pods } = await fleet.until(
+    const { pods } = await testApp.until(
       'both are counted',
       (it) => it.pods?.total === 3 && it.pods.managed === 1 && it.pods.connected === 1,
     );
     assert.equal(pods?.connected, 1);
     assert.match(
-      messageOf(fleet),
+      messageOf(testApp),
       /2 of 3 pods are not protected \(odd-0, odd-1\): container nginx mounts volume web-config with subPath /,
     );
-    for (const name of ['odd-0', 'odd-1']) assert.equal(hasSidecar(fleet.pod(name)), false);
+    for (const name of ['odd-0', 'odd-1']) assert.equal(hasSidecar(testApp.pod(name)), false);
     await until('they run', () =>
-      ['odd-0', 'odd-1'].every((name) => fleet.pod(name).status?.podIP !== undefined),
+      ['odd-0', 'odd-1'].every((name) => testApp.pod(name).status?.podIP !== undefined),
     );
     const refusals = async () =>
-      (await fleet.events()).filter(({ reason }) => reason === 'InjectionRefused');
+      (await testApp.events()).filter(({ reason }) => reason === 'InjectionRefused');
     // The operator writes the Event a moment after the pod is created.
     await until('an Event says so', async () => (await refusals()).length > 0);
     const events = await refusals();
     assert.equal(events.length, 1, JSON.stringify(events));
     assert.match(events[0]?.message ?? '', /^pod odd-\d runs without the sidecar: .*subPath/);
 
-    const reload = await fleet.rollOut(page('v2'));
+    const reload = await testApp.rollOut(page('v2'));
     assert.equal(reload.status?.outcome, 'Succeeded');
-    const reloads = since(reloadsBefore, fleet.reloadCounts());
+    const reloads = since(reloadsBefore, testApp.reloadCounts());
     for (const name of Object.keys(reloadsBefore)) assert.equal(reloads[name], 1);
   },
 );
@@ -118,8 +118,8 @@ withoutPods(
 
 withoutPods(
   '5,000 keys with 1 MiB reach a pod, and so does an edit of one of them; with one key more it starts on the live ConfigMap',
-  async (fleet) => {
-    const { namespace, cluster, status } = fleet;
+  async (testApp) => {
+    const { namespace, cluster, status } = testApp;
     const pods = await cluster.follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
     const addressOf = (name: string) => pods.get(`${namespace}/${name}`)?.status?.podIP;
     const serves = (name: string, text: string) =>
@@ -166,15 +166,15 @@ withoutPods(
   },
 );
 
-withoutPods('a dry run gets the real response, and creates no Event', async (fleet) => {
-  const before = await fleet.events();
-  assert.ok(await isInjected(fleet));
+withoutPods('a dry run gets the real response, and creates no Event', async (testApp) => {
+  const before = await testApp.events();
+  assert.ok(await isInjected(testApp));
   const odd = aPod('odd-2', BY_SUB_PATH);
   assert.match(
-    await kubectlWarnings(['create', '-n', fleet.namespace, '--dry-run=server', '-f', '-'], odd),
+    await kubectlWarnings(['create', '-n', testApp.namespace, '--dry-run=server', '-f', '-'], odd),
     /^Warning: .*subPath/m,
   );
-  assert.deepEqual(await fleet.events(), before);
+  assert.deepEqual(await testApp.events(), before);
 });
 
 story('the operator may write to no other webhook configuration', async () => {

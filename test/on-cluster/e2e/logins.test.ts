@@ -7,13 +7,13 @@ import assert from 'node:assert/strict';
 import { networkInterfaces } from 'node:os';
 import { aServer } from '../../../lib/gates/testing/a-bake.ts';
 import { testCa } from '../../../sidecar/testing/certificate.ts';
-import { appConfig } from '../../support/app-fleet.ts';
 import { CANARY } from '../../support/canary.ts';
 import { linesOf } from '../../support/containers.ts';
-import { counts, createFleet, makeAnew } from '../../support/fleet.ts';
-import { GATED_FLEET } from '../../support/gated-fleet.ts';
+import { GATED_KIND } from '../../support/gated-kind.ts';
 import { kubectl } from '../../support/kubectl.ts';
+import { appConfig } from '../../support/node-kind.ts';
 import { story } from '../../support/story.ts';
+import { counts, createTestApp, makeAnew } from '../../support/test-app.ts';
 
 const APP = `
 const read = (file) => fs.readFileSync(file, 'utf8');
@@ -96,23 +96,23 @@ story(
       tokenUrl: `http://${host}:${issuer.port}/token`,
     });
     await writeSecret('certificate', { 'tls.crt': pair.cert, 'tls.key': CANARY });
-    const fleet = await createFleet(
+    const testApp = await createTestApp(
       namespace,
-      { ...GATED_FLEET, manifests: { policy, pods } },
+      { ...GATED_KIND, manifests: { policy, pods } },
       cluster,
       operator,
       { isThere: true },
     );
     const waitForHold = async (words: string) => {
-      const held = await fleet.until(
+      const held = await testApp.until(
         words,
         ({ phase, message = '' }) => phase === 'Paused' && message.includes(words),
       );
       t.diagnostic(held.message ?? '');
-      return Object.values(await fleet.serving()).toSorted();
+      return Object.values(await testApp.serving()).toSorted();
     };
 
-    await fleet.edit(appConfig('v2'));
+    await testApp.edit(appConfig('v2'));
     assert.deepEqual(await waitForHold('the token server of Secret client'), ['v1', 'v1']);
     tokenStatus = 200;
     assert.deepEqual(await waitForHold('no usable client certificate'), ['v1', 'v2']);
@@ -120,14 +120,14 @@ story(
     // A change of a pod makes the kubelet update its volumes at once.
     await kubectl(['annotate', 'pods', '--all', '-n', namespace, 'rotated=true']);
 
-    assert.equal((await fleet.ended(1)).status?.outcome, 'Succeeded');
-    assert.deepEqual(counts(await fleet.waitForReloads({}, 2)), [1, 1]);
+    assert.equal((await testApp.ended(1)).status?.outcome, 'Succeeded');
+    assert.deepEqual(counts(await testApp.waitForReloads({}, 2)), [1, 1]);
     const logs = [
-      ...fleet.pods().map((pod) => linesOf(pod, 'fleet-reload')),
+      ...testApp.pods().map((pod) => linesOf(pod, 'fleet-reload')),
       ...operator.pods().map((pod) => linesOf(pod, 'operator')),
     ];
-    const events = await fleet.events();
+    const events = await testApp.events();
     t.diagnostic(events.map(({ reason }) => reason).join(' '));
-    assert.ok(!JSON.stringify([logs, fleet.statuses(), events]).includes(CANARY));
+    assert.ok(!JSON.stringify([logs, testApp.statuses(), events]).includes(CANARY));
   },
 );

@@ -11,16 +11,20 @@ import { KEY_ANNOTATION } from '../../../lib/sources/revisions.ts';
 import { SOME_CPU } from '../../support/containers.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { createRequest } from '../../support/requests.ts';
-import { ask, createStartingFleet, type StartingFleet } from '../../support/starting-fleet.ts';
+import {
+  ask,
+  createStartingWorkload,
+  type StartingWorkload,
+} from '../../support/starting-workload.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
-const inNamespace = ({ namespace }: StartingFleet, ...args: string[]) =>
+const inNamespace = ({ namespace }: StartingWorkload, ...args: string[]) =>
   kubectl([...args, '-n', namespace]);
-const copies = async (fleet: StartingFleet) =>
+const copies = async (testApp: StartingWorkload) =>
   (
     await inNamespace(
-      fleet,
+      testApp,
       'get',
       'configmaps',
       '-l',
@@ -31,10 +35,10 @@ const copies = async (fleet: StartingFleet) =>
   )
     .split('\n')
     .filter(Boolean);
-const waitUntilAllServe = (fleet: StartingFleet, replicas: number, text: string) =>
+const waitUntilAllServe = (testApp: StartingWorkload, replicas: number, text: string) =>
   until(
     `all pods say ${text}`,
-    async () => (await fleet.responses()).join() === Array(replicas).fill(text).join(),
+    async () => (await testApp.responses()).join() === Array(replicas).fill(text).join(),
     120_000,
   );
 
@@ -76,9 +80,9 @@ function workloadRunning(
 story(
   'a copy has the labels of its source, but none by which a tool would prune or load it',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 1 }, cluster);
+    const testApp = await createStartingWorkload(namespace, { replicas: 1 }, cluster);
     await inNamespace(
-      fleet,
+      testApp,
       'label',
       'configmap',
       'web-config',
@@ -86,10 +90,10 @@ story(
       'grafana_dashboard=1',
       'app.kubernetes.io/instance=shop',
     );
-    await fleet.edit('2');
-    await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
+    await testApp.edit('2');
+    await testApp.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
     const labelled = async (selector: string) =>
-      (await inNamespace(fleet, 'get', 'configmaps', '-l', selector, '-o', 'name')).trim();
+      (await inNamespace(testApp, 'get', 'configmaps', '-l', selector, '-o', 'name')).trim();
     await until('the copies have the team', async () =>
       /config-[0-9a-f]{16}/.test(await labelled('team=shop')),
     );
@@ -101,43 +105,51 @@ story(
 story(
   'a deleted copy is stored again, and where a quota refuses that, new pods start on the ConfigMap',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 1, smallest: true }, cluster);
-    const [copy = ''] = await copies(fleet);
-    await inNamespace(fleet, 'delete', copy);
-    await until('the copy is back', async () => (await copies(fleet)).includes(copy));
+    const testApp = await createStartingWorkload(
+      namespace,
+      { replicas: 1, smallest: true },
+      cluster,
+    );
+    const [copy = ''] = await copies(testApp);
+    await inNamespace(testApp, 'delete', copy);
+    await until('the copy is back', async () => (await copies(testApp)).includes(copy));
 
-    await inNamespace(fleet, 'create', 'quota', 'few', '--hard=count/configmaps=1');
+    await inNamespace(testApp, 'create', 'quota', 'few', '--hard=count/configmaps=1');
     await until(
       'the quota counts',
       async () =>
-        (await inNamespace(fleet, 'get', 'quota', 'few', '-o', 'jsonpath={.status.used}')) !== '',
+        (await inNamespace(testApp, 'get', 'quota', 'few', '-o', 'jsonpath={.status.used}')) !== '',
     );
-    await inNamespace(fleet, 'delete', copy);
-    await fleet.until('the status says so', ({ message }) =>
+    await inNamespace(testApp, 'delete', copy);
+    await testApp.until('the status says so', ({ message }) =>
       /web-config itself, and are not protected: .*quota/.test(message ?? ''),
     );
-    await inNamespace(fleet, 'scale', 'deployment/web', '--replicas=2');
-    await fleet.waitForReadyPods(2);
+    await inNamespace(testApp, 'scale', 'deployment/web', '--replicas=2');
+    await testApp.waitForReadyPods(2);
   },
 );
 
 story(
   'a restore with another digest key keeps the refused edit from all pods, and replaces none',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 2, smallest: true }, cluster);
-    await fleet.edit('bad');
-    await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
-    await fleet.waitForReadyPods(2);
+    const testApp = await createStartingWorkload(
+      namespace,
+      { replicas: 2, smallest: true },
+      cluster,
+    );
+    await testApp.edit('bad');
+    await testApp.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
+    await testApp.waitForReadyPods(2);
     const kinds = 'configmaps,pods,replicasets,deployments,reloadpolicies';
-    const backup = await inNamespace(fleet, 'get', kinds, '-o', 'json');
+    const backup = await inNamespace(testApp, 'get', kinds, '-o', 'json');
     await inNamespace(
-      fleet,
+      testApp,
       'delete',
       'reloadpolicies,deployments,reloads',
       '--all',
       '--cascade=foreground',
     );
-    await inNamespace(fleet, 'delete', 'configmaps', '--all');
+    await inNamespace(testApp, 'delete', 'configmaps', '--all');
 
     // Another key gives the same content other digests. A backup tool drops the status, the uids
     // and the owners.
@@ -168,12 +180,12 @@ story(
       ['create', '-n', namespace, '-f', '-'],
       JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
     );
-    await fleet.until('the refusal is known', ({ message }) =>
+    await testApp.until('the refusal is known', ({ message }) =>
       /refused before the policy was restored/.test(message ?? ''),
     );
-    await inNamespace(fleet, 'scale', 'deployment/web', '--replicas=3');
-    await waitUntilAllServe(fleet, 3, '1 1 1');
-    const names = fleet.pods().map(({ metadata }) => metadata.name);
+    await inNamespace(testApp, 'scale', 'deployment/web', '--replicas=3');
+    await waitUntilAllServe(testApp, 3, '1 1 1');
+    const names = testApp.pods().map(({ metadata }) => metadata.name);
     for (const { kind, metadata } of items)
       if (kind === 'Pod') assert.ok(names.includes(metadata.name), `${metadata.name} was replaced`);
   },
@@ -182,13 +194,13 @@ story(
 story(
   'an app that is deleted and made again with newer config starts on that config',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 1 }, cluster);
+    const testApp = await createStartingWorkload(namespace, { replicas: 1 }, cluster);
     const specOf = async (object: string) => {
       const {
         metadata: _,
         status: __,
         ...rest
-      } = JSON.parse(await inNamespace(fleet, 'get', object, '-o', 'json')) as Record<
+      } = JSON.parse(await inNamespace(testApp, 'get', object, '-o', 'json')) as Record<
         string,
         object
       >;
@@ -196,22 +208,22 @@ story(
     };
     const [policy, deployment] = [await specOf('reloadpolicy/web'), await specOf('deployment/web')];
     await inNamespace(
-      fleet,
+      testApp,
       'delete',
       'reloadpolicy/web',
       'deployment/web',
       'configmap/web-config',
       '--cascade=foreground',
     );
-    await fleet.edit('2');
-    await fleet.apply(policy);
-    await fleet.until(
+    await testApp.edit('2');
+    await testApp.apply(policy);
+    await testApp.until(
       'the new policy has a stable revision',
       ({ stableRevision }) => stableRevision !== undefined,
     );
-    await fleet.apply(deployment);
-    await waitUntilAllServe(fleet, 1, '2 2 2');
-    assert.equal(fleet.seen().size, 2, 'no pod started on the config of the deleted app');
+    await testApp.apply(deployment);
+    await waitUntilAllServe(testApp, 1, '2 2 2');
+    assert.equal(testApp.seen().size, 2, 'no pod started on the config of the deleted app');
   },
 );
 
@@ -223,21 +235,21 @@ story(
     const script = `const check = () => config === '2' && fs.existsSync('/data/peak') && process.exit(137); check();
     http.createServer(({ url }, response) => { if (url === '/peak') fs.writeFileSync('/data/peak', ''); response.end(config, check); }).listen(8080);`;
     const data = { name: 'data', emptyDir: {} };
-    const fleet = await createStartingFleet(
+    const testApp = await createStartingWorkload(
       namespace,
       { replicas: 2, workload: workloadRunning(script, [data]) },
       cluster,
     );
-    await fleet.edit('2');
-    await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
-    await fleet.waitForReadyPods(2);
-    for (const { status } of fleet.pods()) await ask(`http://${status?.podIP}:8080/peak`);
+    await testApp.edit('2');
+    await testApp.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
+    await testApp.waitForReadyPods(2);
+    for (const { status } of testApp.pods()) await ask(`http://${status?.podIP}:8080/peak`);
     const hasCrashedOften = () =>
-      fleet.pods().some(({ status }) => (status?.containerStatuses?.[0]?.restartCount ?? 0) >= 3);
+      testApp.pods().some(({ status }) => (status?.containerStatuses?.[0]?.restartCount ?? 0) >= 3);
     await until('a pod has crashed at each start', hasCrashedOften, 120_000);
-    await fleet.edit('1');
-    await waitUntilAllServe(fleet, 2, '1');
-    for (const pod of fleet.seen().values())
+    await testApp.edit('1');
+    await waitUntilAllServe(testApp, 2, '1');
+    for (const pod of testApp.seen().values())
       assert.match(JSON.stringify(pod), /"web-config-[0-9a-f]{16}"/);
   },
 );
@@ -251,12 +263,15 @@ story(
     const policy = {
       sources: [{ configMap: { name: 'web-config' } }, { secret: { name: 'own' } }],
     };
-    const fleet = await createStartingFleet(
+    const testApp = await createStartingWorkload(
       namespace,
       { replicas: 1, secret, policy, workload: workloadRunning(script, [volume]) },
       cluster,
     );
-    assert.match(JSON.stringify(fleet.pods()[0]), /"web-config-[0-9a-f]{16}".*"secretName":"own"/);
+    assert.match(
+      JSON.stringify(testApp.pods()[0]),
+      /"web-config-[0-9a-f]{16}".*"secretName":"own"/,
+    );
   },
 );
 
@@ -271,13 +286,13 @@ const gates = {
 story(
   'a gate that cannot reach any pod holds the edit, and says so',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(
+    const testApp = await createStartingWorkload(
       namespace,
       { replicas: 2, policy: { gates }, workload: workloadRunning(CLOSED_PORT) },
       cluster,
     );
-    await fleet.edit('2');
-    await fleet.until(
+    await testApp.edit('2');
+    await testApp.until(
       'it is held',
       ({ phase, message }) =>
         phase === 'Paused' && /the pods cannot be reached/.test(message ?? ''),
@@ -287,69 +302,73 @@ story(
 
 story("a sidecar asks a gate in the operator's place", async ({ namespace, cluster }) => {
   const policy = { gates, handle: { http: { port: 9090, path: '/reload' } } };
-  const fleet = await createStartingFleet(
+  const testApp = await createStartingWorkload(
     namespace,
     { replicas: 2, policy, workload: workloadRunning(CLOSED_PORT) },
     cluster,
   );
-  await fleet.edit('2');
-  await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
+  await testApp.edit('2');
+  await testApp.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
 });
 
 story(
   'where a quota leaves no room for our objects, pods start without the sidecar',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 1, filesAlone: true }, cluster);
-    await inNamespace(fleet, 'delete', 'reloadpolicy/web');
-    await inNamespace(fleet, 'create', 'quota', 'few', '--hard=count/configmaps=1');
+    const testApp = await createStartingWorkload(
+      namespace,
+      { replicas: 1, filesAlone: true },
+      cluster,
+    );
+    await inNamespace(testApp, 'delete', 'reloadpolicy/web');
+    await inNamespace(testApp, 'create', 'quota', 'few', '--hard=count/configmaps=1');
     await until(
       'the quota counts',
       async () =>
-        (await inNamespace(fleet, 'get', 'quota', 'few', '-o', 'jsonpath={.status.used}')) !== '',
+        (await inNamespace(testApp, 'get', 'quota', 'few', '-o', 'jsonpath={.status.used}')) !== '',
     );
     const spec = {
       sources: [{ configMap: { name: 'web-config' } }],
       targets: { selector: { matchLabels: { app: 'web' } } },
       handle: { http: { port: 8080, path: '/reload' } },
     };
-    await inNamespace(fleet, 'scale', 'deployment/web', '--replicas=0');
-    await fleet.waitForReadyPods(0);
-    await fleet.apply({
+    await inNamespace(testApp, 'scale', 'deployment/web', '--replicas=0');
+    await testApp.waitForReadyPods(0);
+    await testApp.apply({
       apiVersion: 'fleetreload.dev/v1alpha1',
       kind: 'ReloadPolicy',
       metadata: { name: 'web' },
       spec,
     });
-    await fleet.until('the status says so', ({ message }) =>
+    await testApp.until('the status says so', ({ message }) =>
       /are not protected: .*fleetreload-ca.*quota/.test(message ?? ''),
     );
-    await inNamespace(fleet, 'scale', 'deployment/web', '--replicas=1');
-    await fleet.waitForReadyPods(1);
+    await inNamespace(testApp, 'scale', 'deployment/web', '--replicas=1');
+    await testApp.waitForReadyPods(1);
   },
 );
 
 story(
   "an undone change does not come back with a colleague's edit, until somebody approves it",
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 1 }, cluster);
-    const revision = fleet.status().stableRevision;
-    await fleet.edit('2');
-    await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
-    await createRequest(fleet, { action: 'Undo', revision, reason: 'it is slow' });
-    await fleet.until('it is undone', ({ stableRevision }) => stableRevision === revision);
+    const testApp = await createStartingWorkload(namespace, { replicas: 1 }, cluster);
+    const revision = testApp.status().stableRevision;
+    await testApp.edit('2');
+    await testApp.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
+    await createRequest(testApp, { action: 'Undo', revision, reason: 'it is slow' });
+    await testApp.until('it is undone', ({ stableRevision }) => stableRevision === revision);
     const awaitsApproval = ({ message = '' }) =>
       /approval.*undone: ConfigMap web-config, key version \+"2" -"1"/.test(message);
 
-    await inNamespace(fleet, 'set', 'env', 'deployment/web', 'RELEASE=2');
-    await fleet.until('the new template waits', awaitsApproval);
-    const { rollout = 0 } = fleet.status();
-    await inNamespace(fleet, 'patch', 'configmap/web-config', '-p', '{"data":{"greeting":"hi"}}');
-    await fleet.until(
+    await inNamespace(testApp, 'set', 'env', 'deployment/web', 'RELEASE=2');
+    await testApp.until('the new template waits', awaitsApproval);
+    const { rollout = 0 } = testApp.status();
+    await inNamespace(testApp, 'patch', 'configmap/web-config', '-p', '{"data":{"greeting":"hi"}}');
+    await testApp.until(
       'the edit waits',
       (status) => status.rollout === rollout + 1 && awaitsApproval(status),
     );
-    await waitUntilAllServe(fleet, 1, '1 1 1');
-    await createRequest(fleet, { action: 'Approve', rollout: rollout + 1, wave: 1 });
-    await waitUntilAllServe(fleet, 1, '2 2 2 hi');
+    await waitUntilAllServe(testApp, 1, '1 1 1');
+    await createRequest(testApp, { action: 'Approve', rollout: rollout + 1, wave: 1 });
+    await waitUntilAllServe(testApp, 1, '2 2 2 hi');
   },
 );

@@ -19,10 +19,10 @@ import {
 import type { Shape } from '../../node-only/coverage/coverage.ts';
 import { mostDifferent } from '../../node-only/coverage/most-different.ts';
 import { linesOf, type Pod } from '../../support/containers.ts';
-import { makeAnew } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { podsAreLetIn } from '../../support/pods-let-in.ts';
 import { story } from '../../support/story.ts';
+import { makeAnew } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const all = JSON.parse(

@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { isReady, type Pod } from '../../support/containers.ts';
-import { makeAnew } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { story } from '../../support/story.ts';
+import { makeAnew } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const manifests = (kind: string) => `

@@ -19,21 +19,21 @@ import { kubectl } from '../../support/kubectl.ts';
 import {
   APPROVAL,
   all,
-  createReleasedFleet,
+  createReleasedWorkload,
   ORDERS,
-  type ReleasedFleet,
+  type ReleasedWorkload,
   type Shape,
-} from '../../support/released-fleet.ts';
+} from '../../support/released-workload.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
-type Act = (fleet: ReleasedFleet) => Promise<void>;
+type Act = (testApp: ReleasedWorkload) => Promise<void>;
 
 function release(title: string, shape: Shape, act: Act): void {
   story(
     title,
     async ({ namespace, cluster }) =>
-      await act(await createReleasedFleet('restart', namespace, shape, cluster)),
+      await act(await createReleasedWorkload('restart', namespace, shape, cluster)),
   );
 }
 
@@ -46,97 +46,101 @@ function whileWaiting(
   { next, ...shape }: Shape & { readonly next?: Shape['values'] },
   act: Act,
 ): void {
-  release(`a wave waits: ${title}`, { policy: APPROVAL, ...shape }, async (fleet) => {
-    await fleet.upgrade({ version: 'v2', config: '2', ...next }, { wait: false });
-    await fleet.awaitsApproval();
-    assert.equal(await fleet.count('v2 2'), 1);
-    await act(fleet);
+  release(`a wave waits: ${title}`, { policy: APPROVAL, ...shape }, async (testApp) => {
+    await testApp.upgrade({ version: 'v2', config: '2', ...next }, { wait: false });
+    await testApp.awaitsApproval();
+    assert.equal(await testApp.count('v2 2'), 1);
+    await act(testApp);
   });
 }
 
 /** Defines a story that starts after a bad release has been rolled back to `v1 1`. */
 function whileRefused(title: string, shape: Shape, act: Act): void {
-  release(`a template is refused: ${title}`, { policy: ORDERS, ...shape }, async (fleet) => {
-    await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
-    await fleet.isRefused(...all(Number(shape.values?.['replicas'] ?? 2), 'v1 1'));
-    await act(fleet);
+  release(`a template is refused: ${title}`, { policy: ORDERS, ...shape }, async (testApp) => {
+    await testApp.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+    await testApp.isRefused(...all(Number(shape.values?.['replicas'] ?? 2), 'v1 1'));
+    await act(testApp);
   });
 }
 
-async function approveAndEnd(fleet: ReleasedFleet, ...responses: readonly string[]): Promise<void> {
-  await fleet.approve();
-  await fleet.comesTo(...responses);
-  await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
+async function approveAndEnd(
+  testApp: ReleasedWorkload,
+  ...responses: readonly string[]
+): Promise<void> {
+  await testApp.approve();
+  await testApp.comesTo(...responses);
+  await testApp.until('all is well', ({ phase }) => phase === 'Healthy');
 }
 
-const evict = ({ namespace }: ReleasedFleet, name: string) =>
+const evict = ({ namespace }: ReleasedWorkload, name: string) =>
   kubectl(
     ['create', '--raw', `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, '-f', '-'],
     JSON.stringify({ apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } }),
   );
 
 suite('trouble in a release', { concurrency: 2 }, () => {
-  whileWaiting('an autoscaler goes up, down, to zero and back', {}, async (fleet) => {
+  whileWaiting('an autoscaler goes up, down, to zero and back', {}, async (testApp) => {
     for (const replicas of [4, 2, 0, 2]) {
-      await fleet.scale(replicas);
+      await testApp.scale(replicas);
       // The canary may run as one extra pod.
       const maxPods = replicas === 0 ? 0 : replicas + 1;
       const areEnoughServing = async () =>
-        (await fleet.count('v1 1')) + (await fleet.count('v2 2')) >= replicas;
+        (await testApp.count('v1 1')) + (await testApp.count('v2 2')) >= replicas;
       await until(
         `${replicas} pods serve`,
-        async () => (await areEnoughServing()) && fleet.pods().length <= maxPods,
+        async () => (await areEnoughServing()) && testApp.pods().length <= maxPods,
         180_000,
       );
-      assert.ok((await fleet.count('v2 2')) <= 1);
+      assert.ok((await testApp.count('v2 2')) <= 1);
     }
-    await approveAndEnd(fleet, ...all(2, 'v2 2'));
+    await approveAndEnd(testApp, ...all(2, 'v2 2'));
   });
 
   whileRefused(
     'an autoscaler goes up, down, to zero and back, and the release is undone',
     {},
-    async (fleet) => {
+    async (testApp) => {
       for (const replicas of [3, 1, 0, 2]) {
-        await fleet.scale(replicas);
-        await fleet.comesTo(...all(replicas, 'v1 1'));
+        await testApp.scale(replicas);
+        await testApp.comesTo(...all(replicas, 'v1 1'));
       }
-      await fleet.kubectl('rollout', 'undo', 'deployment/web');
-      await fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=1m');
-      await fleet.comesTo(...all(2, 'v1 1'));
+      await testApp.kubectl('rollout', 'undo', 'deployment/web');
+      await testApp.kubectl('rollout', 'status', 'deployment/web', '--timeout=1m');
+      await testApp.comesTo(...all(2, 'v1 1'));
     },
   );
 
   whileWaiting(
     'a second release starts at one pod, and an undo makes the first one the newest again',
     {},
-    async (fleet) => {
-      await fleet.upgrade({ version: 'v3', config: '3' }, { wait: false });
+    async (testApp) => {
+      await testApp.upgrade({ version: 'v3', config: '3' }, { wait: false });
       await until(
         'version 3 has the canary',
-        async () => (await fleet.count('v3 3')) === 1 && (await fleet.count('v2 2')) === 0,
+        async () => (await testApp.count('v3 3')) === 1 && (await testApp.count('v2 2')) === 0,
         180_000,
       );
-      await fleet.helm('rollback', 'web');
+      await testApp.helm('rollback', 'web');
       await until(
         'version 2 is back',
-        async () => (await fleet.count('v2 2')) === 1 && (await fleet.count('v3 3')) === 0,
+        async () => (await testApp.count('v2 2')) === 1 && (await testApp.count('v3 3')) === 0,
         180_000,
       );
-      await approveAndEnd(fleet, ...all(2, 'v2 2'));
-      assert.equal(fleet.fewestReady(), 2);
+      await approveAndEnd(testApp, ...all(2, 'v2 2'));
+      assert.equal(testApp.fewestReady(), 2);
     },
   );
 
-  whileWaiting('kubectl rollout restart, pause and resume, and a drain', {}, async (fleet) => {
-    await fleet.kubectl('rollout', 'restart', 'deployment/web');
-    await until('the restarted canary is there', () => fleet.started() === 4, 180_000);
-    await fleet.awaitsApproval();
-    for (const verb of ['pause', 'resume']) await fleet.kubectl('rollout', verb, 'deployment/web');
-    assert.equal(fleet.fewestReady(), 2);
-    for (const { metadata } of fleet.pods()) await evict(fleet, metadata.name);
-    await until('an old pod is back', async () => (await fleet.count('v1 1')) > 0, 180_000);
-    await approveAndEnd(fleet, ...all(2, 'v2 2'));
+  whileWaiting('kubectl rollout restart, pause and resume, and a drain', {}, async (testApp) => {
+    await testApp.kubectl('rollout', 'restart', 'deployment/web');
+    await until('the restarted canary is there', () => testApp.started() === 4, 180_000);
+    await testApp.awaitsApproval();
+    for (const verb of ['pause', 'resume'])
+      await testApp.kubectl('rollout', verb, 'deployment/web');
+    assert.equal(testApp.fewestReady(), 2);
+    for (const { metadata } of testApp.pods()) await evict(testApp, metadata.name);
+    await until('an old pod is back', async () => (await testApp.count('v1 1')) > 0, 180_000);
+    await approveAndEnd(testApp, ...all(2, 'v2 2'));
   });
 
   // The short deadline comes with the release. On a busy machine, the install would miss it.
@@ -148,13 +152,13 @@ suite('trouble in a release', { concurrency: 2 }, () => {
   whileWaiting(
     'the progress deadline passes, with minReadySeconds and no history',
     SHORT_DEADLINE,
-    async (fleet) => {
+    async (testApp) => {
       await assert.rejects(
-        fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=1m'),
+        testApp.kubectl('rollout', 'status', 'deployment/web', '--timeout=1m'),
         /exceeded its progress deadline/,
       );
-      await approveAndEnd(fleet, ...all(2, 'v2 2'));
-      assert.equal(fleet.fewestReady(), 2);
+      await approveAndEnd(testApp, ...all(2, 'v2 2'));
+      assert.equal(testApp.fewestReady(), 2);
     },
   );
 
@@ -162,21 +166,21 @@ suite('trouble in a release', { concurrency: 2 }, () => {
     values: { replicas: 3 },
     spec: { strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } },
   };
-  whileRefused('without surge, a fix follows', NO_SURGE, async (fleet) => {
-    await fleet.upgrade({ config: '3' });
-    await fleet.comesTo(...all(3, 'v2 3'));
-    assert.equal(fleet.fewestReady(), 2);
+  whileRefused('without surge, a fix follows', NO_SURGE, async (testApp) => {
+    await testApp.upgrade({ config: '3' });
+    await testApp.comesTo(...all(3, 'v2 3'));
+    assert.equal(testApp.fewestReady(), 2);
   });
 
   whileRefused(
     'one replica never stops, and goes on when its policy is deleted',
     { values: { replicas: 1 } },
-    async (fleet) => {
-      await fleet.kubectl('delete', 'reloadpolicy', 'web');
-      await fleet.comesTo('v2 wrong');
-      assert.equal(fleet.fewestReady(), 1);
+    async (testApp) => {
+      await testApp.kubectl('delete', 'reloadpolicy', 'web');
+      await testApp.comesTo('v2 wrong');
+      assert.equal(testApp.fewestReady(), 1);
       assert.equal(
-        await fleet.kubectl('get', 'replicaset', '-l', 'fleetreload.dev/bound', '-o', 'name'),
+        await testApp.kubectl('get', 'replicaset', '-l', 'fleetreload.dev/bound', '-o', 'name'),
         '',
       );
     },
@@ -185,11 +189,11 @@ suite('trouble in a release', { concurrency: 2 }, () => {
   release(
     'with Recreate, the fix for a bad release reaches all pods',
     { policy: ORDERS, spec: { strategy: { type: 'Recreate' } } },
-    async (fleet) => {
-      await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
-      await fleet.until('it failed', ({ phase }) => phase === 'Degraded');
-      await fleet.upgrade({ version: 'v3', config: '3' });
-      await fleet.comesTo(...all(2, 'v3 3'));
+    async (testApp) => {
+      await testApp.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+      await testApp.until('it failed', ({ phase }) => phase === 'Degraded');
+      await testApp.upgrade({ version: 'v3', config: '3' });
+      await testApp.comesTo(...all(2, 'v3 3'));
     },
   );
 
@@ -201,59 +205,59 @@ suite('trouble in a release', { concurrency: 2 }, () => {
   release(
     'a quota has no room for one pod more: the canary uses maxUnavailable',
     DEFAULT_STRATEGY,
-    async (fleet) => {
-      await fleet.kubectl('create', 'quota', 'pods', '--hard=pods=4');
-      await fleet.upgrade({ version: 'v2', config: '2' }, { wait: false });
-      await fleet.comesTo(...all(3, 'v1 1'), 'v2 2');
+    async (testApp) => {
+      await testApp.kubectl('create', 'quota', 'pods', '--hard=pods=4');
+      await testApp.upgrade({ version: 'v2', config: '2' }, { wait: false });
+      await testApp.comesTo(...all(3, 'v1 1'), 'v2 2');
       // After each refusal by the quota, a ReplicaSet waits longer, up to many minutes. So the
       // story does not wait for the other pods.
-      assert.ok(fleet.fewestReady() >= 3);
+      assert.ok(testApp.fewestReady() >= 3);
     },
   );
 
   release(
     'a release removes a source, and deletes its ConfigMap',
     { policy: { sources: [] } },
-    async (fleet) => {
+    async (testApp) => {
       const volumes = [{ name: 'config', configMap: null, emptyDir: {} }];
-      await fleet.kubectl(
+      await testApp.kubectl(
         'patch',
         'deployment',
         'web',
         '-p',
         JSON.stringify({ spec: { template: { spec: { volumes } } } }),
       );
-      await fleet.kubectl('delete', 'configmap', 'web-config');
-      await fleet.comesTo(...all(2, 'v1'));
-      await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
+      await testApp.kubectl('delete', 'configmap', 'web-config');
+      await testApp.comesTo(...all(2, 'v1'));
+      await testApp.until('all is well', ({ phase }) => phase === 'Healthy');
     },
   );
 
   release(
     'the old pods crash: the hotfix waits for no wave',
     { policy: APPROVAL, values: { likeImage: true } },
-    async (fleet) => {
-      await fleet.upgrade({ version: 'bad' }, { wait: false });
-      await until('a pod of the bad version is there', () => fleet.pods().length === 3, 60_000);
-      await fleet.scale(0);
-      await fleet.comesTo();
-      await fleet.scale(2);
-      await fleet.comesTo(...all(2, 'not Ready'));
-      await fleet.until('the pods fail', ({ pods }) => pods?.failing === 2);
-      await fleet.upgrade({ version: 'v3', config: '3' }, { wait: false });
-      await fleet.comesTo(...all(2, 'v3 3'));
-      await fleet.awaitsApproval();
-      await approveAndEnd(fleet, ...all(2, 'v3 3'));
+    async (testApp) => {
+      await testApp.upgrade({ version: 'bad' }, { wait: false });
+      await until('a pod of the bad version is there', () => testApp.pods().length === 3, 60_000);
+      await testApp.scale(0);
+      await testApp.comesTo();
+      await testApp.scale(2);
+      await testApp.comesTo(...all(2, 'not Ready'));
+      await testApp.until('the pods fail', ({ pods }) => pods?.failing === 2);
+      await testApp.upgrade({ version: 'v3', config: '3' }, { wait: false });
+      await testApp.comesTo(...all(2, 'v3 3'));
+      await testApp.awaitsApproval();
+      await approveAndEnd(testApp, ...all(2, 'v3 3'));
     },
   );
 
   whileWaiting(
     'a StatefulSet keeps its pods, and still scales down',
     { values: { kind: 'StatefulSet', replicas: 4 } },
-    async (fleet) => {
-      await fleet.kubectl('scale', 'statefulset/web', '--replicas=2');
-      await until('two pods are left', () => fleet.pods().length === 2, 60_000);
-      await approveAndEnd(fleet, ...all(2, 'v2 2'));
+    async (testApp) => {
+      await testApp.kubectl('scale', 'statefulset/web', '--replicas=2');
+      await until('two pods are left', () => testApp.pods().length === 2, 60_000);
+      await approveAndEnd(testApp, ...all(2, 'v2 2'));
     },
   );
 });

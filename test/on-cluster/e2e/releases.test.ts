@@ -16,22 +16,26 @@ import { suite } from 'node:test';
 import {
   APPROVAL,
   all,
-  createReleasedFleet,
+  createReleasedWorkload,
   ORDERS,
-  type ReleasedFleet,
+  type ReleasedWorkload,
   type Shape,
   type Way,
-} from '../../support/released-fleet.ts';
+} from '../../support/released-workload.ts';
 import { stays } from '../../support/stays.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
-function bothWays(title: string, shape: Shape, act: (fleet: ReleasedFleet) => Promise<void>): void {
+function bothWays(
+  title: string,
+  shape: Shape,
+  act: (testApp: ReleasedWorkload) => Promise<void>,
+): void {
   for (const way of ['restart', 'hot'] satisfies Way[])
     story(
       `${way}: ${title}`,
       async ({ namespace, cluster }) =>
-        await act(await createReleasedFleet(way, namespace, shape, cluster)),
+        await act(await createReleasedWorkload(way, namespace, shape, cluster)),
     );
 }
 
@@ -40,16 +44,16 @@ suite('releases', { concurrency: 2 }, () => {
   bothWays(
     'a new template with new config goes in waves, and starts each pod once',
     { policy: APPROVAL },
-    async (fleet) => {
-      await fleet.upgrade({ version: 'v2', config: '2', limits: 'many' }, { wait: false });
-      await fleet.awaitsApproval();
-      assert.equal(await fleet.count('v2 2 many'), 1);
+    async (testApp) => {
+      await testApp.upgrade({ version: 'v2', config: '2', limits: 'many' }, { wait: false });
+      await testApp.awaitsApproval();
+      assert.equal(await testApp.count('v2 2 many'), 1);
       assert.match(
-        await fleet.kubectl('rollout', 'status', 'deployment/web', '--watch=false'),
+        await testApp.kubectl('rollout', 'status', 'deployment/web', '--watch=false'),
         /^Waiting/,
       );
       const versions = () =>
-        fleet.kubectl(
+        testApp.kubectl(
           'get',
           'deployment,replicaset',
           '-o',
@@ -61,67 +65,67 @@ suite('releases', { concurrency: 2 }, () => {
         async () => (await versions()) === atRest,
         3_000,
       );
-      await fleet.approve();
-      await fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=3m');
-      await fleet.comesTo(...all(2, 'v2 2 many'));
-      assert.equal(fleet.started(), 4);
+      await testApp.approve();
+      await testApp.kubectl('rollout', 'status', 'deployment/web', '--timeout=3m');
+      await testApp.comesTo(...all(2, 'v2 2 many'));
+      assert.equal(testApp.started(), 4);
     },
   );
 
   bothWays(
     'a new template without an edit is left to Kubernetes',
     { policy: APPROVAL, values: { likeImage: true } },
-    async (fleet) => {
-      await fleet.upgrade({ version: 'v2' });
-      await fleet.comesTo(...all(2, 'v2 1'));
-      assert.equal(fleet.status().rollout, 0, 'no rollout began');
+    async (testApp) => {
+      await testApp.upgrade({ version: 'v2' });
+      await testApp.comesTo(...all(2, 'v2 1'));
+      assert.equal(testApp.status().rollout, 0, 'no rollout began');
     },
   );
 
   bothWays(
     'a bad release is on one pod and goes back, the pipeline is red, and a fix follows',
     { policy: ORDERS },
-    async (fleet) => {
-      await fleet.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
-      await fleet.isRefused(...all(2, 'v1 1'));
-      assert.equal(fleet.started(), 3);
-      await assert.rejects(fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=2s'));
-      await fleet.upgrade({ config: '3' });
-      await fleet.comesTo(...all(2, 'v2 3'));
-      await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
+    async (testApp) => {
+      await testApp.upgrade({ version: 'v2', config: 'wrong' }, { wait: false });
+      await testApp.isRefused(...all(2, 'v1 1'));
+      assert.equal(testApp.started(), 3);
+      await assert.rejects(testApp.kubectl('rollout', 'status', 'deployment/web', '--timeout=2s'));
+      await testApp.upgrade({ config: '3' });
+      await testApp.comesTo(...all(2, 'v2 3'));
+      await testApp.until('all is well', ({ phase }) => phase === 'Healthy');
     },
   );
 
   bothWays(
     'with releases: All, a bad image alone goes back, and helm rollback ends that',
     { policy: { ...ORDERS, releases: 'All' } },
-    async (fleet) => {
-      await fleet.upgrade({ version: 'wrong' }, { wait: false });
-      await fleet.isRefused(...all(2, 'v1 1'));
-      await fleet.helm('rollback', 'web', '--wait', '--timeout=3m');
-      await fleet.until('all is well', ({ phase }) => phase === 'Healthy');
-      assert.equal(fleet.started(), 3);
+    async (testApp) => {
+      await testApp.upgrade({ version: 'wrong' }, { wait: false });
+      await testApp.isRefused(...all(2, 'v1 1'));
+      await testApp.helm('rollback', 'web', '--wait', '--timeout=3m');
+      await testApp.until('all is well', ({ phase }) => phase === 'Healthy');
+      assert.equal(testApp.started(), 3);
     },
   );
 
   bothWays(
     'a ConfigMap with a new hash is an edit, and old pods outlive the old name',
     { values: { hashed: true }, policy: ORDERS },
-    async (fleet) => {
-      await fleet.upgrade({ config: 'wrong' }, { wait: false });
-      await fleet.isRefused(...all(2, 'v1 1'));
-      await fleet.kubectl('delete', 'pod', fleet.pods()[0]?.metadata.name ?? '');
-      await fleet.comesTo(...all(2, 'v1 1'));
-      await fleet.upgrade({ config: '3' });
-      await fleet.comesTo(...all(2, 'v1 3'));
+    async (testApp) => {
+      await testApp.upgrade({ config: 'wrong' }, { wait: false });
+      await testApp.isRefused(...all(2, 'v1 1'));
+      await testApp.kubectl('delete', 'pod', testApp.pods()[0]?.metadata.name ?? '');
+      await testApp.comesTo(...all(2, 'v1 1'));
+      await testApp.upgrade({ config: '3' });
+      await testApp.comesTo(...all(2, 'v1 3'));
     },
   );
 
   bothWays(
     'the config may come long after its template, whose pod cannot start without it',
     { values: { checksum: false } },
-    async (fleet) => {
-      await fleet.kubectl(
+    async (testApp) => {
+      await testApp.kubectl(
         'patch',
         'deployment',
         'web',
@@ -129,8 +133,8 @@ suite('releases', { concurrency: 2 }, () => {
         '-p',
         JSON.stringify(NEEDS_LIMITS),
       );
-      await until('a pod of the new template is there', () => fleet.pods().length === 3, 60_000);
-      await fleet.kubectl(
+      await until('a pod of the new template is there', () => testApp.pods().length === 3, 60_000);
+      await testApp.kubectl(
         'patch',
         'configmap',
         'web-config',
@@ -138,19 +142,19 @@ suite('releases', { concurrency: 2 }, () => {
         '-p',
         '{"data":{"version":"2","limits":"many"}}',
       );
-      await fleet.kubectl('rollout', 'status', 'deployment/web', '--timeout=3m');
-      await fleet.comesTo(...all(2, 'v2 2 many'));
+      await testApp.kubectl('rollout', 'status', 'deployment/web', '--timeout=3m');
+      await testApp.comesTo(...all(2, 'v2 2 many'));
     },
   );
 
   bothWays(
     'kubectl rollout undo brings back the template, and no config',
     { values: { checksum: false } },
-    async (fleet) => {
-      await fleet.upgrade({ version: 'v2', config: '2' });
-      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-      await fleet.kubectl('rollout', 'undo', 'deployment/web');
-      await fleet.comesTo(...all(2, 'v1 2'));
+    async (testApp) => {
+      await testApp.upgrade({ version: 'v2', config: '2' });
+      await testApp.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+      await testApp.kubectl('rollout', 'undo', 'deployment/web');
+      await testApp.comesTo(...all(2, 'v1 2'));
     },
   );
 });

@@ -13,20 +13,20 @@ import { kubectl } from '../../support/kubectl.ts';
 import { plugin } from '../../support/plugin.ts';
 import {
   ask,
-  createStartingFleet,
+  createStartingWorkload,
   type Shape,
-  type StartingFleet,
-} from '../../support/starting-fleet.ts';
+  type StartingWorkload,
+} from '../../support/starting-workload.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
 function withFleet(
   title: string,
   shape: Shape,
-  act: (fleet: StartingFleet) => Promise<void>,
+  act: (testApp: StartingWorkload) => Promise<void>,
 ): void {
   story(title, async ({ namespace, cluster }) =>
-    act(await createStartingFleet(namespace, shape, cluster)),
+    act(await createStartingWorkload(namespace, shape, cluster)),
   );
 }
 
@@ -35,37 +35,37 @@ suite('restarts', { concurrency: 2 }, () => {
   withFleet(
     'an edit reaches files, subPath mounts, and variables: one pod first, then all',
     { replicas: 4 },
-    async (fleet) => {
-      assert.deepEqual(await fleet.responses(), Array(4).fill('1 1 1'));
-      const first = fleet.seen().size;
-      await fleet.edit('2');
+    async (testApp) => {
+      assert.deepEqual(await testApp.responses(), Array(4).fill('1 1 1'));
+      const first = testApp.seen().size;
+      await testApp.edit('2');
       await until(
         'one pod has the edit',
-        async () => (await fleet.responses()).filter((it) => it === '2 2 2').length === 1,
+        async () => (await testApp.responses()).filter((it) => it === '2 2 2').length === 1,
         60_000,
       );
-      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-      await fleet.waitForReadyPods(4);
-      assert.deepEqual(await fleet.responses(), Array(4).fill('2 2 2'));
-      assert.equal(fleet.seen().size, first + 4, 'each pod is replaced once');
+      await testApp.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+      await testApp.waitForReadyPods(4);
+      assert.deepEqual(await testApp.responses(), Array(4).fill('2 2 2'));
+      assert.equal(testApp.seen().size, first + 4, 'each pod is replaced once');
     },
   );
 
   withFleet(
     'a canary that crashes costs one pod, and its reason is in the status',
     { replicas: 3 },
-    async (fleet) => {
-      const first = fleet.seen().size;
-      await fleet.edit('bad');
-      await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
+    async (testApp) => {
+      const first = testApp.seen().size;
+      await testApp.edit('bad');
+      await testApp.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
       assert.match(
-        fleet.status().quarantined?.[0]?.message ?? '',
+        testApp.status().quarantined?.[0]?.message ?? '',
         /^web-\S+ failed on \w+: container app ended with exit code 3/,
       );
-      await fleet.waitForReadyPods(3);
-      assert.deepEqual(await fleet.responses(), Array(3).fill('1 1 1'));
-      assert.equal(fleet.seen().size, first + 2, 'the canary, and the pod that comes after it');
-      const restarts = [...fleet.seen().values()].map(
+      await testApp.waitForReadyPods(3);
+      assert.deepEqual(await testApp.responses(), Array(3).fill('1 1 1'));
+      assert.equal(testApp.seen().size, first + 2, 'the canary, and the pod that comes after it');
+      const restarts = [...testApp.seen().values()].map(
         ({ status }) => status?.containerStatuses?.[0]?.restartCount ?? 0,
       );
       assert.equal(Math.max(...restarts), 2, 'the canary is refused before its fourth start');
@@ -75,8 +75,8 @@ suite('restarts', { concurrency: 2 }, () => {
   withFleet(
     'one replica with minAvailable 1 is replaced without a failed request',
     { replicas: 1 },
-    async (fleet) => {
-      await fleet.apply({
+    async (testApp) => {
+      await testApp.apply({
         apiVersion: 'policy/v1',
         kind: 'PodDisruptionBudget',
         metadata: { name: 'web' },
@@ -87,7 +87,7 @@ suite('restarts', { concurrency: 2 }, () => {
         'service',
         'web',
         '-n',
-        fleet.namespace,
+        testApp.namespace,
         '-o',
         'jsonpath={.spec.clusterIP}',
       ]);
@@ -99,9 +99,9 @@ suite('restarts', { concurrency: 2 }, () => {
           answers.set(answer, (answers.get(answer) ?? 0) + 1);
         }
       })();
-      await fleet.edit('2');
-      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-      await fleet.waitForReadyPods(1);
+      await testApp.edit('2');
+      await testApp.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+      await testApp.waitForReadyPods(1);
       await sleep(1_000);
       isOver = true;
       await requestLoop;
@@ -120,33 +120,33 @@ suite('restarts', { concurrency: 2 }, () => {
       replicas: 3,
       policy: { maxUnavailable: '100%', waves: [{ upTo: '100%', bake: '0s' }] },
     },
-    async (fleet) => {
-      const before = [...fleet.seen().keys()];
-      await fleet.edit('2');
-      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-      await fleet.waitForReadyPods(3);
-      const newPods = [...fleet.seen().values()].filter(
+    async (testApp) => {
+      const before = [...testApp.seen().keys()];
+      await testApp.edit('2');
+      await testApp.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+      await testApp.waitForReadyPods(3);
+      const newPods = [...testApp.seen().values()].filter(
         ({ metadata }) => !before.includes(metadata.uid),
       );
       assert.deepEqual(
         newPods.map(({ metadata }) => metadata.name),
         ['web-2', 'web-1', 'web-0'],
       );
-      assert.deepEqual(await fleet.responses(), Array(3).fill('2 2 2'));
+      assert.deepEqual(await testApp.responses(), Array(3).fill('2 2 2'));
     },
   );
 
   withFleet(
     'pods that were there before their policy are replaced by an edit, and by nothing else',
     { replicas: 2, adopted: true },
-    async (fleet) => {
-      const first = fleet.seen().size;
+    async (testApp) => {
+      const first = testApp.seen().size;
       await sleep(3_000);
-      assert.equal(fleet.seen().size, first);
-      await fleet.edit('2');
-      await fleet.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
-      await fleet.waitForReadyPods(2);
-      assert.deepEqual(await fleet.responses(), Array(2).fill('2 2 2'));
+      assert.equal(testApp.seen().size, first);
+      await testApp.edit('2');
+      await testApp.until('the rollout has succeeded', ({ outcome }) => outcome === 'Succeeded');
+      await testApp.waitForReadyPods(2);
+      assert.deepEqual(await testApp.responses(), Array(2).fill('2 2 2'));
     },
   );
 
@@ -161,42 +161,42 @@ suite('restarts', { concurrency: 2 }, () => {
         },
       },
     },
-    async (fleet) => {
+    async (testApp) => {
       const edit = (version: string, greeting: string) =>
-        fleet.apply({
+        testApp.apply({
           apiVersion: 'v1',
           kind: 'ConfigMap',
           metadata: { name: 'web-config' },
           data: { version, greeting },
         });
       const ended = (rollout: number, outcome: string) =>
-        fleet.until(
+        testApp.until(
           `rollout ${rollout} has ${outcome}`,
           (it) => it.rollout === rollout && it.outcome === outcome,
         );
-      const first = [...fleet.seen().keys()];
+      const first = [...testApp.seen().keys()];
       await edit('1', 'hello');
       await ended(1, 'Succeeded');
-      assert.deepEqual(await fleet.responses(), Array(3).fill('1 1 1 hello'));
-      assert.deepEqual([...fleet.seen().keys()], first, 'no pod was replaced');
+      assert.deepEqual(await testApp.responses(), Array(3).fill('1 1 1 hello'));
+      assert.deepEqual([...testApp.seen().keys()], first, 'no pod was replaced');
 
       await edit('2', 'hi');
       await until(
         'one pod has the edit',
-        async () => (await fleet.responses()).filter((it) => it === '2 2 2 hi').length === 1,
+        async () => (await testApp.responses()).filter((it) => it === '2 2 2 hi').length === 1,
         60_000,
       );
       await ended(2, 'Succeeded');
-      await fleet.waitForReadyPods(3);
-      assert.deepEqual(await fleet.responses(), Array(3).fill('2 2 2 hi'));
-      assert.equal(fleet.seen().size, first.length + 3, 'each pod was replaced once');
+      await testApp.waitForReadyPods(3);
+      assert.deepEqual(await testApp.responses(), Array(3).fill('2 2 2 hi'));
+      assert.equal(testApp.seen().size, first.length + 3, 'each pod was replaced once');
 
       await edit('bad', 'hey');
       await ended(3, 'RolledBack');
-      await fleet.waitForReadyPods(3);
-      assert.deepEqual(await fleet.responses(), Array(3).fill('2 2 2 hi'));
+      await testApp.waitForReadyPods(3);
+      assert.deepEqual(await testApp.responses(), Array(3).fill('2 2 2 hi'));
       assert.equal(
-        fleet.seen().size,
+        testApp.seen().size,
         first.length + 5,
         'the canary, and the pod that came after it',
       );
@@ -206,27 +206,27 @@ suite('restarts', { concurrency: 2 }, () => {
   withFleet(
     'kubectl reload pin replaces pods that were there before their policy, and then clears spec.mode',
     { replicas: 2, adopted: true },
-    async (fleet) => {
+    async (testApp) => {
       const { status, stdout, stderr } = await plugin(
-        ['pin', 'web', '-n', fleet.namespace, '--timeout=3m'],
+        ['pin', 'web', '-n', testApp.namespace, '--timeout=3m'],
         { maxMs: 200_000 },
       );
       assert.deepEqual([status, stdout], [0, 'all pods of web are protected\n'], stderr);
-      await fleet.waitForReadyPods(2);
-      for (const pod of fleet.pods())
+      await testApp.waitForReadyPods(2);
+      for (const pod of testApp.pods())
         assert.match(
           JSON.stringify(pod),
           /"name":"web-config-[0-9a-f]{16}"/,
           `${pod.metadata.name} is pinned`,
         );
-      assert.deepEqual(await fleet.responses(), Array(2).fill('1 1 1'));
+      assert.deepEqual(await testApp.responses(), Array(2).fill('1 1 1'));
       assert.equal(
         await kubectl([
           'get',
           'reloadpolicy',
           'web',
           '-n',
-          fleet.namespace,
+          testApp.namespace,
           '-o',
           'jsonpath={.spec.mode}',
         ]),
@@ -238,7 +238,7 @@ suite('restarts', { concurrency: 2 }, () => {
   withFleet(
     'a StatefulSet that is undone while a pod of its new template cannot start recovers by itself',
     { kind: 'StatefulSet', replicas: 2 },
-    async (fleet) => {
+    async (testApp) => {
       const image = [
         {
           op: 'replace',
@@ -251,38 +251,38 @@ suite('restarts', { concurrency: 2 }, () => {
         'statefulset',
         'web',
         '-n',
-        fleet.namespace,
+        testApp.namespace,
         '--type=json',
         '-p',
         JSON.stringify(image),
       ]);
       await until(
         'its last pod cannot start',
-        () => /ErrImage|ImagePullBackOff/.test(JSON.stringify(fleet.pods())),
+        () => /ErrImage|ImagePullBackOff/.test(JSON.stringify(testApp.pods())),
         60_000,
       );
-      await kubectl(['rollout', 'undo', 'statefulset/web', '-n', fleet.namespace]);
-      await fleet.waitForReadyPods(2);
+      await kubectl(['rollout', 'undo', 'statefulset/web', '-n', testApp.namespace]);
+      await testApp.waitForReadyPods(2);
     },
   );
 
   withFleet(
     'a policy that is deleted while an old pod waits for its successor leaves the fleet whole',
     { replicas: 2 },
-    async (fleet) => {
-      const old = fleet.pods().map(({ metadata }) => metadata.uid);
-      await fleet.edit('slow');
-      await until('an old pod waits for its successor', () => fleet.pods().length === 3, 60_000);
+    async (testApp) => {
+      const old = testApp.pods().map(({ metadata }) => metadata.uid);
+      await testApp.edit('slow');
+      await until('an old pod waits for its successor', () => testApp.pods().length === 3, 60_000);
       const controllers = () =>
-        fleet.pods().map(({ metadata }) => metadata.ownerReferences?.[0]?.kind);
+        testApp.pods().map(({ metadata }) => metadata.ownerReferences?.[0]?.kind);
       await until(
         'its Deployment controls the old pod',
         () => controllers().includes('Deployment'),
         60_000,
       );
-      await kubectl(['delete', 'reloadpolicy', 'web', '-n', fleet.namespace]);
-      await fleet.waitForReadyPods(2);
-      const owned = fleet
+      await kubectl(['delete', 'reloadpolicy', 'web', '-n', testApp.namespace]);
+      await testApp.waitForReadyPods(2);
+      const owned = testApp
         .pods()
         .filter(({ metadata }) => metadata.ownerReferences?.[0]?.kind === 'ReplicaSet');
       assert.deepEqual(

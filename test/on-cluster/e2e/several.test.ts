@@ -7,10 +7,10 @@ import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Store } from '../../../lib/kube/reflector.ts';
 import { isReady, linesOf, type Pod, SOME_CPU } from '../../support/containers.ts';
-import { makeAnew } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { ask } from '../../support/starting-fleet.ts';
+import { ask } from '../../support/starting-workload.ts';
 import { story } from '../../support/story.ts';
+import { makeAnew } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const APPS = { web: { port: 8080, user: 101 }, proxy: { port: 8081, user: 102 } } as const;

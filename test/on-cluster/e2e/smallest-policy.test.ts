@@ -7,14 +7,18 @@
 
 import assert from 'node:assert/strict';
 import { kubectl } from '../../support/kubectl.ts';
-import { createStartingFleet } from '../../support/starting-fleet.ts';
+import { createStartingWorkload } from '../../support/starting-workload.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
 story(
   'pods keep what they run when their policy is renamed and then names its sources, and the next edit reaches them',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 2, smallest: true }, cluster);
+    const testApp = await createStartingWorkload(
+      namespace,
+      { replicas: 2, smallest: true },
+      cluster,
+    );
     const applyRenamedPolicy = async (sources: readonly object[]) => {
       const waves = [
         { upTo: 1, bake: '1s' },
@@ -25,7 +29,7 @@ story(
         waves,
         ...(sources.length > 0 && { sources }),
       };
-      await fleet.apply({
+      await testApp.apply({
         apiVersion: 'fleetreload.dev/v1alpha1',
         kind: 'ReloadPolicy',
         metadata: { name: 'shop' },
@@ -35,24 +39,24 @@ story(
         'wait',
         'rp/shop',
         '-n',
-        fleet.namespace,
+        testApp.namespace,
         '--for=jsonpath={.status.phase}=Healthy',
         '--timeout=60s',
       ]);
     };
-    await kubectl(['delete', 'rp', 'web', '-n', fleet.namespace]);
+    await kubectl(['delete', 'rp', 'web', '-n', testApp.namespace]);
     await applyRenamedPolicy([]);
     await applyRenamedPolicy([
       { configMap: { name: 'web-config' } },
       { configMap: { name: 'late', optional: true } },
     ]);
-    await fleet.edit('2');
+    await testApp.edit('2');
     await until(
       'all pods have the edit',
-      async () => (await fleet.responses()).join() === '2 2 2,2 2 2',
+      async () => (await testApp.responses()).join() === '2 2 2,2 2 2',
       90_000,
     );
-    assert.equal(fleet.seen().size, 4, 'each pod was replaced once, for the edit');
+    assert.equal(testApp.seen().size, 4, 'each pod was replaced once, for the edit');
   },
 );
 
@@ -66,13 +70,13 @@ story(
       metadata,
       stringData: { password },
     });
-    const fleet = await createStartingFleet(
+    const testApp = await createStartingWorkload(
       namespace,
       { replicas: 2, smallest: true, secret: secretWith('p1') },
       cluster,
     );
     const pinnedSecrets = () =>
-      fleet.pods().map((pod) => /db-[0-9a-f]{16}/.exec(JSON.stringify(pod))?.[0]);
+      testApp.pods().map((pod) => /db-[0-9a-f]{16}/.exec(JSON.stringify(pod))?.[0]);
     const spec = {
       waves: [
         { upTo: 1, bake: '2s' },
@@ -83,20 +87,20 @@ story(
       'patch',
       'rp/web',
       '-n',
-      fleet.namespace,
+      testApp.namespace,
       '--type=merge',
       '-p',
       JSON.stringify({ spec }),
     ]);
     const [before] = pinnedSecrets();
     assert.match(before ?? '', /^db-[0-9a-f]{16}$/);
-    await fleet.edit('bad');
-    await fleet.until('the edit is rolled back', ({ outcome }) => outcome === 'RolledBack');
-    await fleet.apply(secretWith('p2'));
+    await testApp.edit('bad');
+    await testApp.until('the edit is rolled back', ({ outcome }) => outcome === 'RolledBack');
+    await testApp.apply(secretWith('p2'));
     await until('no pod has the old password', () => !pinnedSecrets().includes(before), 240_000);
     await until(
       'all serve with the good config',
-      async () => (await fleet.responses()).join() === '1 1 1,1 1 1',
+      async () => (await testApp.responses()).join() === '1 1 1,1 1 1',
       120_000,
     );
   },

@@ -5,7 +5,7 @@ import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { isReady, pidOf, restartsOf } from '../../support/containers.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { plugin } from '../../support/plugin.ts';
-import { createStartingFleet } from '../../support/starting-fleet.ts';
+import { createStartingWorkload } from '../../support/starting-workload.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
@@ -20,29 +20,30 @@ const runPlugin = (namespace: string, line: string) =>
 story(
   'pods that crash after a success make the policy Degraded, and the history shows the undo',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
-    await fleet.edit('2');
+    const testApp = await createStartingWorkload(namespace, { replicas: 2 }, cluster);
+    await testApp.edit('2');
     assert.equal((await runPlugin(namespace, 'wait web --timeout=110s')).status, 0);
-    await fleet.waitForReadyPods(2);
-    await fleet.until(
+    await testApp.waitForReadyPods(2);
+    await testApp.until(
       'both pods are protected',
       (it) =>
         it.pods?.protected === 2 && it.pods.total === 2 && conditionsOf(it)['Protected'] === 'True',
     );
 
-    const name = fleet.pods()[0]?.metadata.name;
+    const name = testApp.pods()[0]?.metadata.name;
     const pod = () =>
-      fleet.pods().find(({ metadata }) => metadata.name === name) ?? assert.fail('the pod is gone');
+      testApp.pods().find(({ metadata }) => metadata.name === name) ??
+      assert.fail('the pod is gone');
     process.kill(pidOf(pod(), 'app'), 'SIGKILL');
     await until('it runs again', () => restartsOf(pod(), 'app') === 1 && isReady(pod()), 60_000);
-    assert.equal(fleet.status().phase, 'Healthy', 'one crash is no failure');
+    assert.equal(testApp.status().phase, 'Healthy', 'one crash is no failure');
     process.kill(pidOf(pod(), 'app'), 'SIGKILL');
-    await fleet.until(
+    await testApp.until(
       'the second crash shows',
       (it) => it.phase === 'Degraded' && conditionsOf(it)['Ready'] === 'False',
     );
     assert.match(
-      fleet.status().message ?? '',
+      testApp.status().message ?? '',
       /^1 of 2 pods have been failing since revision [0-9a-f]{8} .* kubectl reload undo/,
     );
     const [waited, doctor, tree] = await Promise.all(
@@ -50,8 +51,8 @@ story(
     );
     assert.deepEqual([waited?.status, doctor?.status], [1, 1]);
     assert.match(tree?.stdout ?? '', new RegExp(`✗ ${name} +\\w+ +fails`));
-    await fleet.until('the crash loop has ended', ({ phase }) => phase === 'Healthy');
-    assert.equal(fleet.seen().size, 4, 'the operator did not act on it');
+    await testApp.until('the crash loop has ended', ({ phase }) => phase === 'Healthy');
+    assert.equal(testApp.seen().size, 4, 'the operator did not act on it');
 
     await runPlugin(namespace, 'undo web --now');
     assert.equal(
@@ -70,10 +71,10 @@ story(
 story(
   'the Reload keeps the last log lines of a canary that crashed',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
-    await fleet.edit('bad');
+    const testApp = await createStartingWorkload(namespace, { replicas: 2 }, cluster);
+    await testApp.edit('bad');
     assert.equal((await runPlugin(namespace, 'wait web --timeout=110s')).status, 1);
-    await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
+    await testApp.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
     await kubectl([
       'wait',
       'reload/web-1',
@@ -88,11 +89,15 @@ story(
 story(
   'a pod that started before the last edit is not known to run it, until it is pinned',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 1, adopted: true }, cluster);
+    const testApp = await createStartingWorkload(
+      namespace,
+      { replicas: 1, adopted: true },
+      cluster,
+    );
     assert.deepEqual(
       [
-        `${fleet.status().pods?.protected}/${fleet.status().pods?.total}`,
-        conditionsOf(fleet.status())['Protected'],
+        `${testApp.status().pods?.protected}/${testApp.status().pods?.total}`,
+        conditionsOf(testApp.status())['Protected'],
       ],
       ['0/1', 'False'],
     );
@@ -106,9 +111,9 @@ story(
       namespace,
       '--ignore-not-found',
     ]);
-    await fleet.edit('2');
-    await fleet.apply(policy);
-    await fleet.until(
+    await testApp.edit('2');
+    await testApp.apply(policy);
+    await testApp.until(
       'it is unknown',
       (it) => it.phase === 'Paused' && conditionsOf(it)['Ready'] === 'Unknown',
     );
@@ -118,6 +123,6 @@ story(
     assert.equal((await runPlugin(namespace, 'pin web --timeout=110s')).status, 0);
     assert.equal((await runPlugin(namespace, 'wait web --timeout=60s')).status, 0);
     // The pod has read version 2 from its volume, its subPath mount and its variable.
-    assert.deepEqual(await fleet.responses(), ['2 2 2']);
+    assert.deepEqual(await testApp.responses(), ['2 2 2']);
   },
 );

@@ -5,16 +5,16 @@
  */
 
 import assert from 'node:assert/strict';
-import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { CANARY, hitsIn } from '../../support/canary.ts';
 import { collectClusterText } from '../../support/cluster-text.ts';
-import { type Fleet, makeAnew } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
+import { appConfig, nodeKind } from '../../support/node-kind.ts';
 import { storiesOf, story } from '../../support/story.ts';
+import { makeAnew, type TestApp } from '../../support/test-app.ts';
 
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]';
 const withSecret = storiesOf(
-  appFleet({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }),
+  nodeKind({ replicas: 2, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }),
 );
 
 withSecret(
@@ -24,9 +24,9 @@ withSecret(
 
 withSecret(
   'the canary from the Secrets is in no log, object, Event, metric, argument or environment of the run',
-  async (fleet) => {
-    const { namespace, operator } = fleet;
-    await rollOutGoodAndBad(fleet);
+  async (testApp) => {
+    const { namespace, operator } = testApp;
+    await rollOutGoodAndBad(testApp);
     const outputs = await collectClusterText(operator);
     for (const where of [
       new RegExp(`/podlogs/${namespace}_web-\\S+/fleet-reload/`),
@@ -69,10 +69,10 @@ story(
   },
 );
 
-async function rollOutGoodAndBad(fleet: Fleet): Promise<void> {
-  const good = await fleet.rollOut(appConfig('v2', { password: CANARY }));
+async function rollOutGoodAndBad(testApp: TestApp): Promise<void> {
+  const good = await testApp.rollOut(appConfig('v2', { password: CANARY }));
   assert.equal(good.status?.outcome, 'Succeeded', good.status?.message);
-  const bad = await fleet.rollOut(appConfig('v3', { refuse: `cannot log in with ${CANARY}` }));
+  const bad = await testApp.rollOut(appConfig('v3', { refuse: `cannot log in with ${CANARY}` }));
   assert.equal(bad.status?.outcome, 'RolledBack');
   assert.match(bad.status?.message ?? '', /refused \S+: POST \S+ answered 500; back on /);
 }

@@ -8,24 +8,24 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GENERATED_LABEL } from '../../../lib/workloads/pod-marks.ts';
-import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { type Managed, type Manager, managedBefore, managedIn } from '../../support/managers.ts';
+import { appConfig, nodeKind } from '../../support/node-kind.ts';
 import { storiesOf } from '../../support/story.ts';
 
 const WAVES = '[{ upTo: 100%, bake: 0s }]';
 
 const story = storiesOf(
-  appFleet({ replicas: 1, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }),
+  nodeKind({ replicas: 1, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'Secret' }),
 );
 
-story("a good and a bad rollout leave the user's objects untouched", async (fleet) => {
-  assert.equal((await fleet.rollOut(appConfig('v2'))).status?.outcome, 'Succeeded');
+story("a good and a bad rollout leave the user's objects untouched", async (testApp) => {
+  assert.equal((await testApp.rollOut(appConfig('v2'))).status?.outcome, 'Succeeded');
   assert.equal(
-    (await fleet.rollOut(appConfig('v3', { refuse: 'no' }))).status?.outcome,
+    (await testApp.rollOut(appConfig('v3', { refuse: 'no' }))).status?.outcome,
     'RolledBack',
   );
-  const all = await managedIn(fleet.namespace);
+  const all = await managedIn(testApp.namespace);
   const kinds = new Set(all.filter((it) => !isOurs(it)).map(({ kind }) => kind));
   for (const kind of [
     'ConfigMap',

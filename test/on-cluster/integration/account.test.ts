@@ -26,10 +26,10 @@ import { createLeaderCache } from '../../../operator/runtime/context.ts';
 import { buildConfigurationPatch } from '../../../operator/runtime/leader/webhook-configuration.ts';
 import { connectAsAccount } from '../../support/account-client.ts';
 import { applyDefinitions } from '../../support/definitions.ts';
-import { makeAnew, makeUnlabelled } from '../../support/fleet.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { requestManifest } from '../../support/requests.ts';
 import { bindRole } from '../../support/role-bindings.ts';
+import { makeAnew, makeUnlabelled } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 import { RESTRICTED } from '../attack/pods.ts';
 

@@ -14,9 +14,9 @@ import { connect, type Kube } from '../../../lib/kube/client.ts';
 import { connectAsAccount } from '../../support/account-client.ts';
 import { eventually } from '../../support/api-user.ts';
 import { applyDefinitions } from '../../support/definitions.ts';
-import { makeAnew } from '../../support/fleet.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { bindRole } from '../../support/role-bindings.ts';
+import { makeAnew } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const OWN = 'external-system';

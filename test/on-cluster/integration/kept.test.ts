@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { applyDefinitions } from '../../support/definitions.ts';
-import { makeAnew } from '../../support/fleet.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
+import { makeAnew } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const SHOP = 'kept-shop';

@@ -11,9 +11,9 @@
 import assert from 'node:assert/strict';
 import { suite } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { makeUnlabelled } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { type Stage, story } from '../../support/story.ts';
+import { makeUnlabelled } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 import { CELLS, type Cell } from './cells.ts';
 import { manifestsOf } from './manifests.ts';

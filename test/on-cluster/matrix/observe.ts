@@ -5,7 +5,7 @@
 
 import { get } from 'node:http';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { ask } from '../../support/starting-fleet.ts';
+import { ask } from '../../support/starting-workload.ts';
 import type { Stage } from '../../support/story.ts';
 import { type Cell, isStatefulSet, replicasOf } from './cells.ts';
 

@@ -7,7 +7,7 @@ import { isReady, linesOf } from '../../support/containers.ts';
 import { canI, HANG_TIMEOUT, kubectl, onCluster } from '../../support/kubectl.ts';
 import { applyOperator, helm, type Operator, SYSTEM } from '../../support/operator.ts';
 import { plugin } from '../../support/plugin.ts';
-import { createStartingFleet, type StartingFleet } from '../../support/starting-fleet.ts';
+import { createStartingWorkload, type StartingWorkload } from '../../support/starting-workload.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 import { uninstall } from './platform.ts';
@@ -61,14 +61,14 @@ story(
 
     await kubectl(['apply', '-f', '-'], NO_DRY_RUNS);
     t.after(() => kubectl(['delete', '-f', '-'], NO_DRY_RUNS));
-    const fleet = await createStartingFleet(namespace, { replicas: 1 }, cluster);
+    const testApp = await createStartingWorkload(namespace, { replicas: 1 }, cluster);
     await waitForState(operator, 'unknown');
     assert.match(
       (await plugin(['doctor', '-n', namespace])).stdout,
       /\? the webhook .*no-dry-runs/,
     );
-    await fleet.edit('2');
-    await waitForEdit(fleet, 1);
+    await testApp.edit('2');
+    await waitForEdit(testApp, 1);
   },
   { values },
 );
@@ -76,14 +76,14 @@ story(
 story(
   'a webhook behind a firewall is reported with its port, no pod is replaced, and webhook.port mends it',
   async ({ namespace, cluster, operator, t }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 2 }, cluster);
+    const testApp = await createStartingWorkload(namespace, { replicas: 2 }, cluster);
     await onCluster('in', 'nft', FIREWALL);
     t.after(() => onCluster('in', 'nft', 'delete table inet firewall'));
 
-    await fleet.until('the policy is not green', ({ phase }) => phase === 'Paused');
-    assert.equal(findCondition(fleet, 'Protected')?.status, 'False');
-    assert.notEqual(findCondition(fleet, 'Ready')?.status, 'True');
-    assert.match(findCondition(fleet, 'Protected')?.message ?? '', ADVICE);
+    await testApp.until('the policy is not green', ({ phase }) => phase === 'Paused');
+    assert.equal(findCondition(testApp, 'Protected')?.status, 'False');
+    assert.notEqual(findCondition(testApp, 'Ready')?.status, 'True');
+    assert.match(findCondition(testApp, 'Protected')?.message ?? '', ADVICE);
     assert.match(
       await operator.metrics(),
       /^fleetreload_webhook_state\{state="blocked",port="9443"\} 1$/m,
@@ -94,18 +94,18 @@ story(
     assert.equal(doctor.status, 1);
 
     // A new leader has no result at first, and must not replace a pod either.
-    await fleet.edit('2');
+    await testApp.edit('2');
     const leader = operator.identity();
     operator.killLeader();
     await operator.otherLeads(leader);
     await waitForState(operator, 'blocked');
     await assert.rejects(helm('test', `--timeout=${HANG_TIMEOUT}`));
     assert.match(await kubectl(['logs', '-n', SYSTEM, 'fleet-reload-test']), ADVICE);
-    assert.equal(fleet.seen().size, 2);
-    assert.equal(fleet.pods().length, 2);
+    assert.equal(testApp.seen().size, 2);
+    assert.equal(testApp.pods().length, 2);
 
     await applyOperator([...values, 'webhook.port=10250']);
-    await waitForEdit(fleet, 2);
+    await waitForEdit(testApp, 2);
     assert.match((await plugin(['doctor', '-n', namespace])).stdout, /✓ the webhook/);
     await helm('test', `--timeout=${HANG_TIMEOUT}`);
   },
@@ -137,8 +137,8 @@ story(
   { values },
 );
 
-function findCondition(fleet: StartingFleet, type: string) {
-  return fleet.status().conditions?.find((it) => it.type === type);
+function findCondition(testApp: StartingWorkload, type: string) {
+  return testApp.status().conditions?.find((it) => it.type === type);
 }
 
 function waitForState(operator: Operator, state: string): Promise<void> {
@@ -148,15 +148,15 @@ function waitForState(operator: Operator, state: string): Promise<void> {
 }
 
 /** Waits until all pods are pinned to version 2, and the policy is green. */
-async function waitForEdit(fleet: StartingFleet, replicas: number): Promise<void> {
+async function waitForEdit(testApp: StartingWorkload, replicas: number): Promise<void> {
   await until('each pod has the edit', async () => {
-    const responses = await fleet.responses();
+    const responses = await testApp.responses();
     return responses.length === replicas && responses.every((it) => it === '2 2 2');
   });
-  await fleet.until(
+  await testApp.until(
     'it is Healthy and protected',
-    ({ phase }) => phase === 'Healthy' && findCondition(fleet, 'Protected')?.status === 'True',
+    ({ phase }) => phase === 'Healthy' && findCondition(testApp, 'Protected')?.status === 'True',
   );
-  for (const { metadata } of fleet.pods())
+  for (const { metadata } of testApp.pods())
     assert.ok(metadata.annotations?.['fleetreload.dev/revision']);
 }

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { after } from 'node:test';
-import { appConfig } from '../../support/app-fleet.ts';
-import { GATED_FLEET, gated } from '../../support/gated-fleet.ts';
+import { GATED_KIND, gated } from '../../support/gated-kind.ts';
 import { kubectl, onCluster } from '../../support/kubectl.ts';
 import { createListener } from '../../support/listener.ts';
 import { machine } from '../../support/machine.ts';
+import { appConfig } from '../../support/node-kind.ts';
 import { makeSystem, PATIENT_VALUES } from '../../support/operator.ts';
 import { API } from '../../support/shop.ts';
 import { storiesOf } from '../../support/story.ts';
@@ -23,7 +23,7 @@ await runScript('start.sh', 'tinyproxy');
 await makeSystem();
 await applyAll(aSecret('proxy', { login: 'user:sesame' }), aSecret('chat', { url: urlOf('chat') }));
 
-const story = storiesOf(GATED_FLEET, {
+const story = storiesOf(GATED_KIND, {
   values: [
     ...PATIENT_VALUES,
     `proxy.url=http://${machine().replace(/1$/, '2')}:3128,proxy.loginSecret=proxy`,
@@ -41,17 +41,17 @@ function aGate(name: string, url: string) {
 
 story(
   'gates, notifications and ExternalConfigs use the proxy, and traffic inside the cluster does not',
-  async (fleet) => {
-    const { namespace } = fleet;
+  async (testApp) => {
+    const { namespace } = testApp;
     await kubectl(['expose', 'deployment/web', '-n', namespace, '--name=own', '--port=8080']);
-    await gated(fleet, {
+    await gated(testApp, {
       metrics: [
         aGate('outside', urlOf('metrics')),
         aGate('inside', 'http://own:8080/health/config'),
       ],
     });
-    assert.equal((await fleet.rollOut(appConfig('v2'))).status?.outcome, 'Succeeded');
-    await fleet.serves('v2');
+    assert.equal((await testApp.rollOut(appConfig('v2'))).status?.outcome, 'Succeeded');
+    await testApp.serves('v2');
     await until('a notification has arrived', () => outside.received('/chat').length > 0);
     assert.equal(outside.received('/chat')[0]?.headers['proxy-authorization'], undefined);
 
@@ -77,10 +77,10 @@ story(
   },
 );
 
-story('a gate cannot use the proxy for a host that egress.allow does not name', async (fleet) => {
-  await gated(fleet, { metrics: [aGate('stolen', urlOf('chat', '/stolen'))] });
-  await fleet.edit(appConfig('v2'));
-  await fleet.until(
+story('a gate cannot use the proxy for a host that egress.allow does not name', async (testApp) => {
+  await gated(testApp, { metrics: [aGate('stolen', urlOf('chat', '/stolen'))] });
+  await testApp.edit(appConfig('v2'));
+  await testApp.until(
     'the gate has tried',
     ({ gates, outcome }) =>
       outcome === 'Succeeded' || /did not return JSON/.test(gates?.[0]?.message ?? ''),

@@ -4,18 +4,18 @@ import assert from 'node:assert/strict';
 import { nullIf } from '../../../lib/kube/errors.ts';
 import type { SourceData } from '../../../lib/sources/source-kinds.ts';
 import { kubectl } from '../../support/kubectl.ts';
-import { createStartingFleet } from '../../support/starting-fleet.ts';
+import { createStartingWorkload } from '../../support/starting-workload.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
 story(
   'a forged copy is reported and reaches no new pod, and another namespace has other digests',
   async ({ namespace, cluster }) => {
-    const [fleet, other] = await Promise.all([
-      createStartingFleet(namespace, { replicas: 1, smallest: true }, cluster),
-      createStartingFleet(`${namespace}-other`, { replicas: 0 }, cluster),
+    const [testApp, other] = await Promise.all([
+      createStartingWorkload(namespace, { replicas: 1, smallest: true }, cluster),
+      createStartingWorkload(`${namespace}-other`, { replicas: 0 }, cluster),
     ]);
-    const [digest, guess] = [fleet, other].map(
+    const [digest, guess] = [testApp, other].map(
       (it) => it.status().revisions?.[0]?.sources[0]?.digest,
     );
     assert.ok(digest && guess);
@@ -37,17 +37,17 @@ story(
       await cluster.kube.remove(`${path}/${name}`);
       return (await cluster.kube.create(path, forged).catch(nullIf('AlreadyExists'))) !== null;
     });
-    await fleet.until(
+    await testApp.until(
       'the status says so',
       ({ phase, message = '' }) =>
         phase === 'Paused' && message.includes(`${name} does not match the digest`),
     );
     await run('scale', 'deployment/web', '--replicas=2');
-    await fleet.waitForReadyPods(2);
-    assert.equal(fleet.pods().filter((pod) => JSON.stringify(pod).includes(name)).length, 1);
+    await testApp.waitForReadyPods(2);
+    assert.equal(testApp.pods().filter((pod) => JSON.stringify(pod).includes(name)).length, 1);
 
     await run('delete', copy);
-    await fleet.until('the copy is back', ({ phase }) => phase === 'Healthy');
+    await testApp.until('the copy is back', ({ phase }) => phase === 'Healthy');
     assert.equal(await run('get', copy, '-o=jsonpath={.data.version}'), '1');
   },
 );
@@ -55,7 +55,7 @@ story(
 story(
   'under a small quota, an app without a sidecar keeps one copy, and its Reload stays',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 1 }, cluster);
+    const testApp = await createStartingWorkload(namespace, { replicas: 1 }, cluster);
     const run = (...args: string[]) => kubectl([...args, '-n', namespace]);
     const configMaps = await cluster.follow<SourceData>(
       `/api/v1/namespaces/${namespace}/configmaps`,
@@ -64,8 +64,8 @@ story(
       configMaps
         .list()
         .filter(({ metadata }) => !['web-config', 'kube-root-ca.crt'].includes(metadata.name));
-    await fleet.edit('2');
-    await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
+    await testApp.edit('2');
+    await testApp.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
     await until('there are two revisions, and no CA or stable copy', () => ours().length === 2);
 
     await run('create', 'quota', 'few', '--hard=configmaps=10');

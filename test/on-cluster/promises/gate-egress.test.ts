@@ -3,26 +3,26 @@
  */
 
 import assert from 'node:assert/strict';
-import { appConfig } from '../../support/app-fleet.ts';
-import { GATED_FLEET, gated } from '../../support/gated-fleet.ts';
+import { GATED_KIND, gated } from '../../support/gated-kind.ts';
 import { kubectl } from '../../support/kubectl.ts';
+import { appConfig } from '../../support/node-kind.ts';
 import { storiesOf } from '../../support/story.ts';
 
-const story = storiesOf(GATED_FLEET);
+const story = storiesOf(GATED_KIND);
 
 story(
   'a gate reaches only the pods of its own namespace, and a refusal names the Helm value',
-  async (fleet) => {
+  async (testApp) => {
     const readPod = (namespace: string, field: string) =>
       kubectl(['get', 'pods', '-n', namespace, '-o', `jsonpath={.items[0].${field}}`]);
     const [ownPod, nodeIp, foreignIp] = await Promise.all([
-      readPod(fleet.namespace, 'metadata.name'),
-      readPod(fleet.namespace, 'status.hostIP'),
+      readPod(testApp.namespace, 'metadata.name'),
+      readPod(testApp.namespace, 'status.hostIP'),
       readPod('fleet-reload-system', 'status.podIP'),
     ]);
     const foreign = 'fleet-reload-metrics.fleet-reload-system';
     await kubectl(
-      ['apply', '-n', fleet.namespace, '-f', '-'],
+      ['apply', '-n', testApp.namespace, '-f', '-'],
       `
 apiVersion: v1
 kind: Service
@@ -55,15 +55,15 @@ endpoints: [{ addresses: [${foreignIp}], targetRef: { kind: Pod, name: ${ownPod}
       'forged',
     ];
     const gates = refused.map(aGate);
-    await gated(fleet, { metrics: gates });
-    await fleet.until('the status warns before any edit', ({ conditions = [] }) =>
+    await gated(testApp, { metrics: gates });
+    await testApp.until('the status warns before any edit', ({ conditions = [] }) =>
       conditions.some(({ message }) =>
         message.includes(`add ${foreign} to the Helm value egress.allow`),
       ),
     );
 
-    await fleet.edit(appConfig('v2'));
-    const { rollout = 0 } = await fleet.until(
+    await testApp.edit(appConfig('v2'));
+    const { rollout = 0 } = await testApp.until(
       'each gate is refused',
       (status) =>
         status.phase === 'Paused' &&
@@ -71,8 +71,8 @@ endpoints: [{ addresses: [${foreignIp}], targetRef: { kind: Pod, name: ${ownPod}
           gates.length,
     );
 
-    await gated(fleet, { metrics: [aGate('own', 0)] });
-    assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
+    await gated(testApp, { metrics: [aGate('own', 0)] });
+    assert.equal((await testApp.ended(rollout)).status?.outcome, 'Succeeded');
   },
 );
 

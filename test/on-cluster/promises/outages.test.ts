@@ -5,17 +5,17 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { isReady, linesOf, pidOf, restartsOf } from '../../support/containers.ts';
-import type { Fleet } from '../../support/fleet.ts';
 import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
+import { appConfig, nodeKind } from '../../support/node-kind.ts';
 import { atRest, succeeds } from '../../support/one-rollout.ts';
 import { storiesOf } from '../../support/story.ts';
+import type { TestApp } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]';
 const story = storiesOf(
-  appFleet({
+  nodeKind({
     replicas: 3,
     waves: WAVES,
     maxUnavailable: 2,
@@ -27,41 +27,41 @@ const story = storiesOf(
 
 story(
   'while the API server refuses to record a wave, no pod gets the edit; then each pod gets it once',
-  async (fleet) => {
-    const start = await atRest(fleet);
-    const rules = refuseWaves(fleet.namespace);
+  async (testApp) => {
+    const start = await atRest(testApp);
+    const rules = refuseWaves(testApp.namespace);
     await kubectl(['apply', '-f', '-'], rules);
     try {
-      await until('the API server knows the rule', () => isWaveRefused(fleet));
-      await fleet.edit(appConfig('v2'));
+      await until('the API server knows the rule', () => isWaveRefused(testApp));
+      await testApp.edit(appConfig('v2'));
       const refusals = () =>
-        linesOf(fleet.operator.leader(), 'operator').filter((line) => line.includes(REFUSAL));
+        linesOf(testApp.operator.leader(), 'operator').filter((line) => line.includes(REFUSAL));
       await until('the operator has tried twice to record the wave', () => refusals().length >= 2);
-      await fleet.assertNoReloadsSince(start.old);
+      await testApp.assertNoReloadsSince(start.old);
     } finally {
       await kubectl(['delete', '-f', '-'], rules);
     }
-    await succeeds(fleet, start, 'v2');
+    await succeeds(testApp, start, 'v2');
   },
 );
 
 story(
   'a pod that reaches neither the operator nor the API server serves on, and its containers restart on the last good config',
-  async (fleet) => {
-    assert.equal((await fleet.rollOut(appConfig('v2'))).status?.outcome, 'Succeeded');
+  async (testApp) => {
+    assert.equal((await testApp.rollOut(appConfig('v2'))).status?.outcome, 'Succeeded');
     // The ConfigMap itself now has a config that must not come back with the restart.
     assert.equal(
-      (await fleet.rollOut(appConfig('v3', { refuse: 'no' }))).status?.outcome,
+      (await testApp.rollOut(appConfig('v3', { refuse: 'no' }))).status?.outcome,
       'RolledBack',
     );
-    const name = fleet.pods()[0]?.metadata.name ?? '';
-    const pod = () => fleet.pod(name);
+    const name = testApp.pods()[0]?.metadata.name ?? '';
+    const pod = () => testApp.pod(name);
     execFileSync(
       'nsenter',
       ['--net', '--target', String(pidOf(pod(), 'app')), 'nft', '--file', '-'],
       { input: DROP_OUTGOING },
     );
-    await fleet.serves('v2');
+    await testApp.serves('v2');
 
     const containers = ['fleet-reload', 'app'];
     for (const container of containers) process.kill(pidOf(pod(), container), 'SIGKILL');
@@ -69,11 +69,11 @@ story(
       'both containers run again',
       () => containers.every((it) => restartsOf(pod(), it) === 1) && isReady(pod()),
     );
-    await fleet.serves('v2');
+    await testApp.serves('v2');
     // The operator may log the end of the old connection late. A new connection would not end.
     await until(
       'the sidecar has no connection to the operator',
-      () => !fleet.operator.connected(fleet.namespace).has(name),
+      () => !testApp.operator.connected(testApp.namespace).has(name),
     );
   },
 );
@@ -103,7 +103,7 @@ spec: { policyName: ${namespace}, validationActions: [Deny] }
 `;
 }
 
-function isWaveRefused({ namespace }: Fleet): Promise<boolean> {
+function isWaveRefused({ namespace }: TestApp): Promise<boolean> {
   const patch = [
     '--subresource=status',
     '--type=merge',

@@ -8,8 +8,8 @@
  */
 
 import assert from 'node:assert/strict';
-import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { HANG_TIMEOUT } from '../../support/kubectl.ts';
+import { appConfig, nodeKind } from '../../support/node-kind.ts';
 import {
   atRest,
   canaryIsTold,
@@ -28,37 +28,37 @@ const APPS = {
   source: 'ConfigMap',
   watches: true,
 } as const;
-const story = storiesOf(appFleet({ ...APPS, timeout: HANG_TIMEOUT }));
+const story = storiesOf(nodeKind({ ...APPS, timeout: HANG_TIMEOUT }));
 // An app that keeps its old config is noticed only by the timeout.
-const storyWithTimeout = storiesOf(appFleet({ ...APPS, timeout: '6s' }));
+const storyWithTimeout = storiesOf(nodeKind({ ...APPS, timeout: '6s' }));
 
 story(
   'apps that watch their files see one swap each, and every ack is Confirmed',
-  async (fleet) => {
-    const start = await atRest(fleet);
-    await fleet.edit(appConfig('v2'));
-    await succeeds(fleet, start, 'v2');
-    assert.equal(fleet.status().pods?.confirmed, 3);
+  async (testApp) => {
+    const start = await atRest(testApp);
+    await testApp.edit(appConfig('v2'));
+    await succeeds(testApp, start, 'v2');
+    assert.equal(testApp.status().pods?.confirmed, 3);
   },
 );
 
 storyWithTimeout(
   'a canary that keeps its old config is rolled back and verified, and no other pod is affected',
-  async (fleet) => {
-    const start = await atRest(fleet);
-    const canary = await canaryIsTold(fleet, start, 'v3', { refuse: 'not this one' });
-    await goesBack(fleet, start, canary);
+  async (testApp) => {
+    const start = await atRest(testApp);
+    const canary = await canaryIsTold(testApp, start, 'v3', { refuse: 'not this one' });
+    await goesBack(testApp, start, canary);
   },
 );
 
 story(
   'the sidecar of the canary is killed while its app takes the files: it sees one swap, and the rollout goes on',
-  async (fleet) => {
-    const start = await atRest(fleet);
-    const canary = await canaryIsTold(fleet, start, 'v4', { waitsForFinish: true });
-    await killSidecar(fleet, canary);
-    for (const { status } of fleet.pods())
+  async (testApp) => {
+    const start = await atRest(testApp);
+    const canary = await canaryIsTold(testApp, start, 'v4', { waitsForFinish: true });
+    await killSidecar(testApp, canary);
+    for (const { status } of testApp.pods())
       await fetch(`http://${status?.podIP}:8080/-/finish`, { method: 'POST' });
-    await succeeds(fleet, start, 'v4');
+    await succeeds(testApp, start, 'v4');
   },
 );

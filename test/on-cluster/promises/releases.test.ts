@@ -7,7 +7,7 @@
 
 import assert from 'node:assert/strict';
 import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
-import { createStartingFleet } from '../../support/starting-fleet.ts';
+import { createStartingWorkload } from '../../support/starting-workload.ts';
 import { stays } from '../../support/stays.ts';
 import { story } from '../../support/story.ts';
 import { HANG_MS } from '../../support/until.ts';
@@ -17,9 +17,9 @@ const SHAPE = { replicas: 2, policy: { handle: { restart: { timeout: HANG_TIMEOU
 story(
   'a bad edit with a new checksum reaches one pod, and the Deployment is unfinished until the revert',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, SHAPE, cluster);
+    const testApp = await createStartingWorkload(namespace, SHAPE, cluster);
     const release = async (version: string) => {
-      await fleet.edit(version);
+      await testApp.edit(version);
       const patch = { spec: { template: { metadata: { annotations: { checksum: version } } } } };
       // An edit waits only 2 s for its template, and kubectl may need longer to start.
       const path = `/apis/apps/v1/namespaces/${namespace}/deployments/web`;
@@ -28,11 +28,11 @@ story(
     const rolloutStatus = (flag: string) =>
       kubectl(['rollout', 'status', 'deployment/web', '-n', namespace, flag]);
     await release('bad');
-    await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
-    await fleet.waitForReadyPods(2);
-    assert.deepEqual(await fleet.responses(HANG_MS), ['1 1 1', '1 1 1']);
-    const refused = fleet.status().quarantined?.[0]?.revision;
-    const reached = [...fleet.seen().values()].filter(
+    await testApp.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
+    await testApp.waitForReadyPods(2);
+    assert.deepEqual(await testApp.responses(HANG_MS), ['1 1 1', '1 1 1']);
+    const refused = testApp.status().quarantined?.[0]?.revision;
+    const reached = [...testApp.seen().values()].filter(
       ({ metadata }) => metadata.annotations?.['fleetreload.dev/revision'] === refused,
     );
     assert.equal(reached.length, 1);
@@ -46,9 +46,9 @@ story(
 );
 
 story('a revert waits for no bake and no freeze', async ({ namespace, cluster }) => {
-  const fleet = await createStartingFleet(namespace, SHAPE, cluster);
-  await fleet.edit('2');
-  await fleet.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
+  const testApp = await createStartingWorkload(namespace, SHAPE, cluster);
+  await testApp.edit('2');
+  await testApp.until('the edit has passed', ({ outcome }) => outcome === 'Succeeded');
   await kubectl([
     'patch',
     'rp/web',
@@ -59,11 +59,11 @@ story('a revert waits for no bake and no freeze', async ({ namespace, cluster })
     '{"spec":{"waves":[{"upTo":"100%","bake":"1h"}]}}',
   ]);
   await kubectl(['annotate', 'namespace', namespace, 'fleetreload.dev/freeze=an outage']);
-  await fleet.edit('1');
-  await fleet.until(
+  await testApp.edit('1');
+  await testApp.until(
     'the revert has passed',
     ({ rollout, outcome }) => rollout === 2 && outcome === 'Succeeded',
   );
-  await fleet.waitForReadyPods(2);
-  assert.deepEqual(await fleet.responses(HANG_MS), ['1 1 1', '1 1 1']);
+  await testApp.waitForReadyPods(2);
+  assert.deepEqual(await testApp.responses(HANG_MS), ['1 1 1', '1 1 1']);
 });

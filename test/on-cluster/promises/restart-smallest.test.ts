@@ -6,28 +6,32 @@
  */
 
 import assert from 'node:assert/strict';
-import { createStartingFleet } from '../../support/starting-fleet.ts';
+import { createStartingWorkload } from '../../support/starting-workload.ts';
 import { story } from '../../support/story.ts';
 import { HANG_MS, until } from '../../support/until.ts';
 
 story(
   'a policy with only targets pins the first pods in a labelled namespace to their sources, and stops a bad edit at one pod',
   async ({ namespace, cluster }) => {
-    const fleet = await createStartingFleet(namespace, { replicas: 3, smallest: true }, cluster);
-    for (const pod of fleet.pods())
+    const testApp = await createStartingWorkload(
+      namespace,
+      { replicas: 3, smallest: true },
+      cluster,
+    );
+    for (const pod of testApp.pods())
       assert.match(
         JSON.stringify(pod),
         /"name":"web-config-[0-9a-f]{16}"/,
         `${pod.metadata.name} is pinned`,
       );
-    await fleet.edit('bad');
-    await fleet.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
-    await fleet.waitForReadyPods(3);
-    assert.deepEqual(await fleet.responses(HANG_MS), Array(3).fill('1 1 1'));
-    await fleet.edit('2');
+    await testApp.edit('bad');
+    await testApp.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
+    await testApp.waitForReadyPods(3);
+    assert.deepEqual(await testApp.responses(HANG_MS), Array(3).fill('1 1 1'));
+    await testApp.edit('2');
     await until(
       'one pod has the edit',
-      async () => (await fleet.responses()).toSorted().join() === '1 1 1,1 1 1,2 2 2',
+      async () => (await testApp.responses()).toSorted().join() === '1 1 1,1 1 1,2 2 2',
     );
   },
 );

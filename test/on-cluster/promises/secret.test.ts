@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { appConfig, appFleet } from '../../support/app-fleet.ts';
 import { CANARY } from '../../support/canary.ts';
 import { linesOf } from '../../support/containers.ts';
-import { counts, each, type Fleet } from '../../support/fleet.ts';
 import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
+import { appConfig, nodeKind } from '../../support/node-kind.ts';
 import { storiesOf } from '../../support/story.ts';
+import { counts, each, type TestApp } from '../../support/test-app.ts';
 
 /** CANARY is the marker string that the tests for leaks search for. */
 const PASSWORD = CANARY;
@@ -26,30 +26,30 @@ const APP = {
   source: 'Secret',
   timeout: HANG_TIMEOUT,
 } as const;
-const story = storiesOf(appFleet(APP));
+const story = storiesOf(nodeKind(APP));
 
-story('a good edit of a Secret is Confirmed by every app after one reload', async (fleet) => {
-  const reloadsBefore = fleet.reloadCounts();
-  const reload = await fleet.rollOut(good('v2'));
+story('a good edit of a Secret is Confirmed by every app after one reload', async (testApp) => {
+  const reloadsBefore = testApp.reloadCounts();
+  const reload = await testApp.rollOut(good('v2'));
   assert.equal(reload.status?.outcome, 'Succeeded');
-  assert.deepEqual(await fleet.waitForReloads(reloadsBefore, 3), each(reloadsBefore, 1));
-  await fleet.serves('v2');
-  await fleet.until('all three are confirmed', ({ pods }) => pods?.confirmed === 3);
+  assert.deepEqual(await testApp.waitForReloads(reloadsBefore, 3), each(reloadsBefore, 1));
+  await testApp.serves('v2');
+  await testApp.until('all three are confirmed', ({ pods }) => pods?.confirmed === 3);
 });
 
 story(
   'a 500 response that contains a password is reported by its status code only, and the edit is rolled back',
-  async (fleet) => {
-    const reloadsBefore = fleet.reloadCounts();
-    const reload = await fleet.rollOut(BAD);
+  async (testApp) => {
+    const reloadsBefore = testApp.reloadCounts();
+    const reload = await testApp.rollOut(BAD);
     assert.equal(reload.status?.outcome, 'RolledBack');
     assert.match(
       reload.status?.message ?? '',
       /^web-\S+ refused \S+: POST 127\.0\.0\.1:8080\/-\/reload answered 500; back on \S+$/,
     );
     // Only the canary has reloaded: once for the edit, and once for the rollback.
-    assert.deepEqual(counts(await fleet.waitForReloads(reloadsBefore, 2)), [0, 0, 2]);
-    await fleet.serves('v1');
+    assert.deepEqual(counts(await testApp.waitForReloads(reloadsBefore, 2)), [0, 0, 2]);
+    await testApp.serves('v1');
   },
 );
 
@@ -57,10 +57,10 @@ for (const [title, hasOtherSecret, quote] of [
   ['an app without a Secret is quoted', false, 'bad password hunter2'],
   ['an app with a Secret that is not a source is not quoted', true, '…'],
 ] as const)
-  storiesOf(appFleet({ ...APP, replicas: 1, source: 'ConfigMap', hasOtherSecret }))(
+  storiesOf(nodeKind({ ...APP, replicas: 1, source: 'ConfigMap', hasOtherSecret }))(
     title,
-    async (fleet) => {
-      const reload = await fleet.rollOut(appConfig('v2', { refuse: 'bad password hunter2' }));
+    async (testApp) => {
+      const reload = await testApp.rollOut(appConfig('v2', { refuse: 'bad password hunter2' }));
       assert.match(
         reload.status?.message ?? '',
         new RegExp(` answered 500: ${quote}; back on \\S+$`),
@@ -70,14 +70,14 @@ for (const [title, hasOtherSecret, quote] of [
 
 story(
   'the metrics have conventional names and labels, and report only the stable revision',
-  async (fleet) => {
-    await fleet.rollOut(good('v2'));
-    await fleet.rollOut(BAD);
-    const text = await fleet.operator.metrics();
+  async (testApp) => {
+    await testApp.rollOut(good('v2'));
+    await testApp.rollOut(BAD);
+    const text = await testApp.operator.metrics();
     const counter = (name: string, reason: string) =>
       Number(
         new RegExp(
-          `^${name}\\{namespace="${fleet.namespace}",policy="web",reason="${reason}"\\} (\\d+)$`,
+          `^${name}\\{namespace="${testApp.namespace}",policy="web",reason="${reason}"\\} (\\d+)$`,
           'm',
         ).exec(text)?.[1] ?? Number.NaN,
       );
@@ -90,26 +90,26 @@ story(
     assert.match(
       text,
       new RegExp(
-        `^reload_duration_seconds_count\\{namespace="${fleet.namespace}",policy="web"\\} 3$`,
+        `^reload_duration_seconds_count\\{namespace="${testApp.namespace}",policy="web"\\} 3$`,
         'm',
       ),
     );
     const versions = text
       .split('\n')
-      .filter((line) => line.startsWith(`current_config_version{namespace="${fleet.namespace}"`));
+      .filter((line) => line.startsWith(`current_config_version{namespace="${testApp.namespace}"`));
     assert.deepEqual(versions, [
-      `current_config_version{namespace="${fleet.namespace}",policy="web",version="${fleet.status().stableRevision}"} 1`,
+      `current_config_version{namespace="${testApp.namespace}",policy="web",version="${testApp.status().stableRevision}"} 1`,
     ]);
   },
 );
 
 story(
   "neither the Secret's content nor its digest appears in a log, status, event, Reload or metric",
-  async (fleet) => {
-    await fleet.rollOut(BAD);
+  async (testApp) => {
+    await testApp.rollOut(BAD);
     // Make sure that the content we search for has really reached the pods.
-    await fleet.edit(good('v4'));
-    await fleet.serves('v4');
+    await testApp.edit(good('v4'));
+    await testApp.serves('v4');
     const file = good('v4');
     const secrets = [
       PASSWORD,
@@ -117,7 +117,7 @@ story(
       Buffer.from(file).toString('base64').slice(4, -4),
       createHash('sha256').update(file).digest('hex').slice(0, 16),
     ];
-    for (const [where, text] of Object.entries(await collectOutputs(fleet))) {
+    for (const [where, text] of Object.entries(await collectOutputs(testApp))) {
       assert.ok(text.length > 20, `${where} says something`);
       for (const secret of secrets) assert.ok(!text.includes(secret), `${where} has ${secret}`);
     }
@@ -128,15 +128,15 @@ function good(version: string): string {
   return appConfig(version, { password: PASSWORD });
 }
 
-async function collectOutputs(fleet: Fleet): Promise<Readonly<Record<string, string>>> {
-  const { namespace, operator } = fleet;
+async function collectOutputs(testApp: TestApp): Promise<Readonly<Record<string, string>>> {
+  const { namespace, operator } = testApp;
   const get = (what: string) => kubectl(['get', what, '-n', namespace, '-o', 'json']);
   return {
     "the operator's logs": operator
       .pods()
       .flatMap((pod) => linesOf(pod, 'operator'))
       .join('\n'),
-    "the sidecars' logs": fleet
+    "the sidecars' logs": testApp
       .pods()
       .flatMap((pod) => linesOf(pod, 'fleet-reload'))
       .join('\n'),

@@ -1,13 +1,13 @@
 /** Good edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log. */
 
 import assert from 'node:assert/strict';
-import { each, type Fleet } from '../../support/fleet.ts';
 import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
-import { nginxFleet, page } from '../../support/nginx-fleet.ts';
+import { nginxKind, page } from '../../support/nginx-kind.ts';
 import { letsNoRootIn } from '../../support/pod-security.ts';
 import { createRequest } from '../../support/requests.ts';
 import { scrape } from '../../support/scrape.ts';
 import { storiesOf } from '../../support/story.ts';
+import { each, type TestApp } from '../../support/test-app.ts';
 
 const WAVES = [
   { upTo: 1, bake: '1s' },
@@ -15,36 +15,36 @@ const WAVES = [
   { upTo: '100%', bake: '1s' },
 ];
 const story = storiesOf(
-  nginxFleet({ replicas: 4, waves: WAVES, maxUnavailable: '50%', timeout: HANG_TIMEOUT }),
+  nginxKind({ replicas: 4, waves: WAVES, maxUnavailable: '50%', timeout: HANG_TIMEOUT }),
 );
 
 story(
   "new pods are adopted on the source's content without a signal, and the policy is Ready",
-  async (fleet) => {
-    assert.deepEqual(fleet.reloadCounts(), each(fleet.reloadCounts(), 0));
-    await fleet.serves('v1');
+  async (testApp) => {
+    assert.deepEqual(testApp.reloadCounts(), each(testApp.reloadCounts(), 0));
+    await testApp.serves('v1');
     await kubectl([
       'wait',
       '-n',
-      fleet.namespace,
+      testApp.namespace,
       '--for=condition=Ready',
       'reloadpolicy/web',
       `--timeout=${HANG_TIMEOUT}`,
     ]);
-    assert.equal(fleet.status().rollout, 0);
+    assert.equal(testApp.status().rollout, 0);
   },
 );
 
-story('PodSecurity restricted is enforced where the fleet lives', (fleet) =>
-  letsNoRootIn(fleet.namespace),
+story('PodSecurity restricted is enforced where the fleet lives', (testApp) =>
+  letsNoRootIn(testApp.namespace),
 );
 
 story(
   'a good edit goes through the waves, and every pod is signalled exactly once',
-  async (fleet) => {
-    const reload = await fleet.rollOut(page('v2'));
-    assert.deepEqual(await fleet.waitForReloads({}, 4), each(fleet.reloadCounts(), 1));
-    await fleet.serves('v2');
+  async (testApp) => {
+    const reload = await testApp.rollOut(page('v2'));
+    assert.deepEqual(await testApp.waitForReloads({}, 4), each(testApp.reloadCounts(), 1));
+    await testApp.serves('v2');
     assert.equal(reload.status?.outcome, 'Succeeded');
     assert.deepEqual(
       reload.status?.waves?.map(({ upTo, pods }) => [upTo, pods]),
@@ -54,114 +54,115 @@ story(
         ['100%', 4],
       ],
     );
-    assert.equal(fleet.status().stableRevision, reload.spec.revision);
+    assert.equal(testApp.status().stableRevision, reload.spec.revision);
     await kubectl([
       'wait',
       '-n',
-      fleet.namespace,
+      testApp.namespace,
       '--for=condition=Ready',
       'reloadpolicy/web',
       `--timeout=${HANG_TIMEOUT}`,
     ]);
     // At most one Event for each of the three waves, and two more. The policy may be seen before
     // its source.
-    const events = (await fleet.events()).filter(({ reason }) => reason !== 'SourceMissing');
+    const events = (await testApp.events()).filter(({ reason }) => reason !== 'SourceMissing');
     assert.ok(events.length <= 3 + 2, events.map(({ reason }) => reason).join(' '));
   },
 );
 
-story('an edit of only the annotations is observed, and signals no pod', async (fleet) => {
-  const before = fleet.reloadCounts();
-  const { rollout } = fleet.status();
-  const version = await fleet.edit(page('v1'), { 'example.com/commit': 'another' });
-  await fleet.until(
+story('an edit of only the annotations is observed, and signals no pod', async (testApp) => {
+  const before = testApp.reloadCounts();
+  const { rollout } = testApp.status();
+  const version = await testApp.edit(page('v1'), { 'example.com/commit': 'another' });
+  await testApp.until(
     'the edit is seen',
     (status) => status.observedSources?.[0]?.resourceVersion === version,
   );
-  await fleet.assertNoReloadsSince(before);
-  assert.deepEqual([fleet.status().phase, fleet.status().rollout], ['Healthy', rollout]);
+  await testApp.assertNoReloadsSince(before);
+  assert.deepEqual([testApp.status().phase, testApp.status().rollout], ['Healthy', rollout]);
 });
 
 story(
   'a deleted source pauses the policy and leaves the pods alone, and restoring it signals no pod',
-  async (fleet) => {
-    const before = fleet.reloadCounts();
-    const { rollout } = fleet.status();
-    await kubectl(['delete', 'configmap', 'web-config', '-n', fleet.namespace]);
-    await fleet.until('the policy is Paused', ({ phase }) => phase === 'Paused');
-    assert.match(fleet.status().message ?? '', /ConfigMap web-config does not exist/);
-    await fleet.serves('v1');
+  async (testApp) => {
+    const before = testApp.reloadCounts();
+    const { rollout } = testApp.status();
+    await kubectl(['delete', 'configmap', 'web-config', '-n', testApp.namespace]);
+    await testApp.until('the policy is Paused', ({ phase }) => phase === 'Paused');
+    assert.match(testApp.status().message ?? '', /ConfigMap web-config does not exist/);
+    await testApp.serves('v1');
 
-    await fleet.edit(page('v1'));
-    await fleet.until('the policy is Healthy again', ({ phase }) => phase === 'Healthy');
-    await fleet.assertNoReloadsSince(before);
-    assert.equal(fleet.status().rollout, rollout);
+    await testApp.edit(page('v1'));
+    await testApp.until('the policy is Healthy again', ({ phase }) => phase === 'Healthy');
+    await testApp.assertNoReloadsSince(before);
+    assert.equal(testApp.status().rollout, rollout);
   },
 );
 
 story(
   'the metrics show two live revisions during the canary wave, and one after the rollout',
-  async (fleet) => {
-    await fleet.patchAndWait({
+  async (testApp) => {
+    await testApp.patchAndWait({
       waves: [
         { upTo: 1, bake: '0s' },
         { upTo: '100%', bake: '0s', approval: 'Required' },
       ],
     });
-    await fleet.until(
+    await testApp.until(
       'the metrics have the pods',
-      async () => (await scrapeMetrics(fleet))('fleetreload_config_revisions_running') === 1,
+      async () => (await scrapeMetrics(testApp))('fleetreload_config_revisions_running') === 1,
     );
-    const before = await scrapeMetrics(fleet);
+    const before = await scrapeMetrics(testApp);
     assert.deepEqual(
       [before('fleetreload_config_revisions_running'), before('fleetreload_config_skew_seconds')],
       [1, 0],
     );
-    const rollout = (fleet.status().rollout ?? 0) + 1;
-    await fleet.edit(page('v6'));
-    await fleet.until(
+    const rollout = (testApp.status().rollout ?? 0) + 1;
+    await testApp.edit(page('v6'));
+    await testApp.until(
       'wave 2 waits for approval',
       (status) => status.rollout === rollout && status.phase === 'Paused',
     );
-    await fleet.until(
+    await testApp.until(
       'two revisions are alive',
-      async () => (await scrapeMetrics(fleet))('fleetreload_config_revisions_running') === 2,
+      async () => (await scrapeMetrics(testApp))('fleetreload_config_revisions_running') === 2,
     );
-    await fleet.until(
+    await testApp.until(
       'the metrics show the pause',
       async () =>
-        (await scrapeMetrics(fleet))('fleetreload_policy_phase', 'phase="Paused",outcome=""') === 1,
+        (await scrapeMetrics(testApp))('fleetreload_policy_phase', 'phase="Paused",outcome=""') ===
+        1,
     );
-    const canary = await scrapeMetrics(fleet);
+    const canary = await scrapeMetrics(testApp);
     assert.ok(canary('fleetreload_config_skew_seconds') > 0);
     const pods = (metrics: MetricReader) =>
       ['total', 'managed', 'connected', 'applied'].map((it) =>
         metrics('fleetreload_fleet_pods', `state="${it}"`),
       );
     assert.deepEqual(pods(canary), [4, 4, 4, 1]);
-    const follower = fleet.operator
+    const follower = testApp.operator
       .pods()
-      .find(({ metadata }) => metadata.name !== fleet.operator.leader().metadata.name);
+      .find(({ metadata }) => metadata.name !== testApp.operator.leader().metadata.name);
     const followerMetrics = await scrape(follower?.status?.podIP);
     assert.match(followerMetrics, /^fleetreload_leader 0$/m);
     assert.doesNotMatch(
       followerMetrics,
-      new RegExp(`^(fleetreload_(config|policy|fleet)_|current_).*"${fleet.namespace}"`, 'm'),
+      new RegExp(`^(fleetreload_(config|policy|fleet)_|current_).*"${testApp.namespace}"`, 'm'),
     );
 
-    await createRequest(fleet, { action: 'Approve', rollout, wave: 2 });
-    assert.equal((await fleet.ended(rollout)).status?.outcome, 'Succeeded');
-    await fleet.until(
+    await createRequest(testApp, { action: 'Approve', rollout, wave: 2 });
+    assert.equal((await testApp.ended(rollout)).status?.outcome, 'Succeeded');
+    await testApp.until(
       'one revision is alive',
-      async () => (await scrapeMetrics(fleet))('fleetreload_config_revisions_running') === 1,
+      async () => (await scrapeMetrics(testApp))('fleetreload_config_revisions_running') === 1,
     );
     const succeeded = (metrics: MetricReader) =>
       metrics('fleetreload_rollouts_total', 'outcome="Succeeded"');
-    await fleet.until(
+    await testApp.until(
       'the rollout is counted',
-      async () => succeeded(await scrapeMetrics(fleet)) > 0,
+      async () => succeeded(await scrapeMetrics(testApp)) > 0,
     );
-    const after = await scrapeMetrics(fleet);
+    const after = await scrapeMetrics(testApp);
     assert.equal(after('fleetreload_config_skew_seconds'), 0);
     assert.deepEqual(pods(after), [4, 4, 4, 4]);
     assert.deepEqual([succeeded(before) || 0, succeeded(after)], [0, 1]);
@@ -171,10 +172,10 @@ story(
 /** Reads a metric of the fleet's policy, selected by any further labels. */
 type MetricReader = (name: string, labels?: string) => number;
 
-async function scrapeMetrics(fleet: Fleet): Promise<MetricReader> {
-  const text = await fleet.operator.metrics();
+async function scrapeMetrics(testApp: TestApp): Promise<MetricReader> {
+  const text = await testApp.operator.metrics();
   return (name, labels) => {
-    const series = `${name}{namespace="${fleet.namespace}",policy="web"${labels === undefined ? '' : `,${labels}`}} `;
+    const series = `${name}{namespace="${testApp.namespace}",policy="web"${labels === undefined ? '' : `,${labels}`}} `;
     return Number(
       text
         .split('\n')

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { KubeObject } from '../../../lib/kube/client.ts';
 import { isReady, type Pod } from '../../support/containers.ts';
-import { makeUnlabelled } from '../../support/fleet.ts';
 import { HANG_TIMEOUT, kubectl, onCluster } from '../../support/kubectl.ts';
-import { ask } from '../../support/starting-fleet.ts';
+import { ask } from '../../support/starting-workload.ts';
 import type { Stage } from '../../support/story.ts';
+import { makeUnlabelled } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 type Service = KubeObject & { readonly spec: { readonly clusterIP: string } };

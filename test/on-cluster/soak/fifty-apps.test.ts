@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { createCluster } from '../../support/cluster.ts';
 import { isReady, type Pod } from '../../support/containers.ts';
-import { makeAnew } from '../../support/fleet.ts';
 import { installOperator } from '../../support/operator.ts';
+import { makeAnew } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 import { apply, editOf, policyOf, workloadOf } from './apps.ts';
 

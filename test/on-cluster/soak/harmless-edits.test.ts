@@ -7,10 +7,10 @@ import assert from 'node:assert/strict';
 import { suite } from 'node:test';
 import pLimit from 'p-limit';
 import { seeded } from '../../node-only/simulation/random.ts';
-import { createFleet, type Fleet } from '../../support/fleet.ts';
-import { nginxFleet, page } from '../../support/nginx-fleet.ts';
-import { ask } from '../../support/starting-fleet.ts';
+import { nginxKind, page } from '../../support/nginx-kind.ts';
+import { ask } from '../../support/starting-workload.ts';
 import { story } from '../../support/story.ts';
+import { createTestApp, type TestApp } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
 const FLEETS = 10;
@@ -27,7 +27,7 @@ const OUTAGE_OFFSET_SECONDS = 17;
 
 const config = (version: string) => page(version, 'location = /fails { return 503; }');
 const NGINX = {
-  ...nginxFleet({ replicas: 3, waves: WAVES, maxUnavailable: 1 }),
+  ...nginxKind({ replicas: 3, waves: WAVES, maxUnavailable: 1 }),
   first: config('v1'),
 };
 /** Thirty pods that start at once starve a small machine. */
@@ -38,23 +38,24 @@ suite('harmless edits', { concurrency: FLEETS }, () => {
     story(
       `fleet ${seed}: ${EDITS} rollouts succeed`,
       async ({ namespace, cluster, operator, t }) => {
-        const fleet = await inTurn(() => createFleet(namespace, NGINX, cluster, operator));
-        using _ = sendRequests(fleet, seed);
+        const testApp = await inTurn(() => createTestApp(namespace, NGINX, cluster, operator));
+        using _ = sendRequests(testApp, seed);
         for (let edit = 2; edit < 2 + EDITS; edit++) {
-          const before = fleet.statuses().length;
-          const { stableRevision } = fleet.status();
-          await fleet.edit(config(`v${edit}`));
+          const before = testApp.statuses().length;
+          const { stableRevision } = testApp.status();
+          await testApp.edit(config(`v${edit}`));
           const hasEnded = () =>
-            fleet.status().stableRevision !== stableRevision || fleet.status().phase === 'Degraded';
+            testApp.status().stableRevision !== stableRevision ||
+            testApp.status().phase === 'Degraded';
           await until('the rollout ends', hasEnded, 600_000);
-          assert.equal(fleet.status().outcome, 'Succeeded', fleet.status().message);
-          const gates = fleet
+          assert.equal(testApp.status().outcome, 'Succeeded', testApp.status().message);
+          const gates = testApp
             .statuses()
             .slice(before)
             .flatMap(({ gates = [] }) => gates);
           const judged = gates.findLast(({ rates }) => rates !== undefined);
           assert.ok(judged, 'the gate has seen requests');
-          t.diagnostic(`rollout ${fleet.status().rollout}: ${judged.message}`);
+          t.diagnostic(`rollout ${testApp.status().rollout}: ${judged.message}`);
         }
       },
     );
@@ -64,9 +65,9 @@ suite('harmless edits', { concurrency: FLEETS }, () => {
  * Each pod gets 2 to 8 requests a second. 1 % of them fail, and 3 % on one pod. For 20 s of every
  * three minutes half of all requests fail, as in an outage of a shared database.
  */
-function sendRequests(fleet: Fleet, seed: number): Disposable {
+function sendRequests(testApp: TestApp, seed: number): Disposable {
   const random = seeded(seed);
-  const pods = fleet.pods().map(({ status }, i) => ({
+  const pods = testApp.pods().map(({ status }, i) => ({
     ip: status?.podIP,
     rate: 2 + random.below(7),
     failing: i === seed % 3 ? 0.03 : 0.01,

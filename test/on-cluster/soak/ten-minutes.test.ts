@@ -11,9 +11,9 @@ import type { KubeObject } from '../../../lib/kube/client.ts';
 import { seeded } from '../../node-only/simulation/random.ts';
 import { createCluster } from '../../support/cluster.ts';
 import { isReady, linesOf, type Pod } from '../../support/containers.ts';
-import { makeAnew } from '../../support/fleet.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { installOperator } from '../../support/operator.ts';
+import { makeAnew } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 import { apply, editOf, policyOf, workloadOf } from './apps.ts';
 

@@ -10,10 +10,10 @@ import { HANG_TIMEOUT } from '../../support/kubectl.ts';
 import { CHART, followOperator, helm } from '../../support/operator.ts';
 import {
   all,
-  createReleasedFleet,
+  createReleasedWorkload,
   ORDERS,
-  type ReleasedFleet,
-} from '../../support/released-fleet.ts';
+  type ReleasedWorkload,
+} from '../../support/released-workload.ts';
 import { createRequest } from '../../support/requests.ts';
 import { until } from '../../support/until.ts';
 import { createPinnedStatefulSet } from './pinned-stateful-set.ts';
@@ -43,21 +43,21 @@ test('an upgrade and a rollback of the operator finish open rollouts, and keep r
   const createFleets = (name: string, policy: object, replicas: number) =>
     Promise.all(
       WAYS.map((way) =>
-        createReleasedFleet(way, `${name}-${way}`, { policy, values: { replicas } }, cluster),
+        createReleasedWorkload(way, `${name}-${way}`, { policy, values: { replicas } }, cluster),
       ),
     );
   const moving = await createFleets('moving', { waves: WAVES }, 3);
   const refused = await createFleets('refused', ORDERS, 2);
-  await Promise.all(refused.map((fleet) => edit(fleet, 'wrong')));
-  await Promise.all(refused.map((fleet) => fleet.isRefused(...all(2, 'v1 1'))));
+  await Promise.all(refused.map((testApp) => edit(testApp, 'wrong')));
+  await Promise.all(refused.map((testApp) => testApp.isRefused(...all(2, 'v1 1'))));
 
   const stateful = await createPinnedStatefulSet({ namespace: 'stateful', cluster, operator, t });
 
   for (const { config, isOlder, change } of CHANGES) {
-    const started = refused.map((fleet) => fleet.started());
-    await Promise.all(moving.map((fleet) => edit(fleet, config)));
-    await Promise.all(moving.map((fleet) => fleet.awaitsApproval()));
-    await Promise.all([change(), ...moving.map((fleet) => fleet.approve())]);
+    const started = refused.map((testApp) => testApp.started());
+    await Promise.all(moving.map((testApp) => edit(testApp, config)));
+    await Promise.all(moving.map((testApp) => testApp.awaitsApproval()));
+    await Promise.all([change(), ...moving.map((testApp) => testApp.approve())]);
     await until('all of our pods have the other version', () =>
       [...operator.pods(), ...operator.webhooks()].every(
         (pod) => JSON.stringify(pod).includes('operator:older') === isOlder,
@@ -65,20 +65,20 @@ test('an upgrade and a rollback of the operator finish open rollouts, and keep r
     );
     await operator.settle();
     assert.deepEqual(
-      refused.map((fleet) => fleet.started()),
+      refused.map((testApp) => testApp.started()),
       started,
       'no idle app is restarted',
     );
     await Promise.all([
-      ...moving.map((fleet) => finishRollout(fleet, config)),
+      ...moving.map((testApp) => finishRollout(testApp, config)),
       ...refused.map(assertStillRefused),
       ...(isOlder ? [] : [stateful.checkAfterUpgrade()]),
     ]);
   }
 });
 
-function edit(fleet: ReleasedFleet, config: string): Promise<string> {
-  return fleet.kubectl(
+function edit(testApp: ReleasedWorkload, config: string): Promise<string> {
+  return testApp.kubectl(
     'patch',
     'configmap/web-config',
     '-p',
@@ -86,22 +86,22 @@ function edit(fleet: ReleasedFleet, config: string): Promise<string> {
   );
 }
 
-async function finishRollout(fleet: ReleasedFleet, config: string): Promise<void> {
-  await fleet.comesTo(`v1 ${Number(config) - 1}`, ...all(2, `v1 ${config}`));
-  await fleet.awaitsApproval();
-  await createRequest(fleet, { action: 'Approve', rollout: fleet.status().rollout, wave: 3 });
-  await fleet.comesTo(...all(3, `v1 ${config}`));
-  await fleet.until(
+async function finishRollout(testApp: ReleasedWorkload, config: string): Promise<void> {
+  await testApp.comesTo(`v1 ${Number(config) - 1}`, ...all(2, `v1 ${config}`));
+  await testApp.awaitsApproval();
+  await createRequest(testApp, { action: 'Approve', rollout: testApp.status().rollout, wave: 3 });
+  await testApp.comesTo(...all(3, `v1 ${config}`));
+  await testApp.until(
     'the edit has succeeded',
     ({ phase, outcome }) => phase === 'Healthy' && outcome === 'Succeeded',
   );
-  assert.equal(fleet.fewestReady(), 3);
+  assert.equal(testApp.fewestReady(), 3);
 }
 
 /** A new pod must start on stable, although the ConfigMap still has the refused edit. */
-async function assertStillRefused(fleet: ReleasedFleet): Promise<void> {
-  const started = fleet.started();
-  await fleet.kubectl('delete', 'pod', fleet.pods()[0]?.metadata.name ?? '');
-  await fleet.isRefused(...all(2, 'v1 1'));
-  assert.equal(fleet.started(), started + 1);
+async function assertStillRefused(testApp: ReleasedWorkload): Promise<void> {
+  const started = testApp.started();
+  await testApp.kubectl('delete', 'pod', testApp.pods()[0]?.metadata.name ?? '');
+  await testApp.isRefused(...all(2, 'v1 1'));
+  assert.equal(testApp.started(), started + 1);
 }

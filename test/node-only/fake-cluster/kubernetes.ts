@@ -8,7 +8,7 @@ import type { Plan } from '../../../lib/model/situation.ts';
 import { isRevoked, pinnedName } from '../../../lib/sources/revisions.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import { type Template, templateName } from '../../../lib/workloads/templates.ts';
-import type { Fleet } from './fleet.ts';
+import type { FakeCluster } from './fake-cluster.ts';
 import { isAppReady, observeParts, runOtherPart } from './other-part.ts';
 import { countFailures, isProbeDue, observeProbe } from './readiness-probe.ts';
 
@@ -16,22 +16,22 @@ import { countFailures, isProbeDue, observeProbe } from './readiness-probe.ts';
 const toWholeSeconds = (at: number) => Math.floor(at / 1000) * 1000;
 
 /** Removes terminating pods, adds delayed ones, and runs the workload's controller once. */
-export async function runControllers(fleet: Fleet): Promise<void> {
-  const { cluster, controller, workload, now } = fleet;
+export async function runControllers(fake: FakeCluster): Promise<void> {
+  const { cluster, controller, workload, now } = fake;
   const appeared = controller.coming.filter(({ at }) => now >= at).map(({ pod }) => pod);
   controller.coming = controller.coming.filter(({ at }) => now < at);
-  fleet.pods = [
-    ...fleet.pods.filter(({ uid, terminating }) => !terminating || cluster.lingering.has(uid)),
+  fake.pods = [
+    ...fake.pods.filter(({ uid, terminating }) => !terminating || cluster.lingering.has(uid)),
     ...appeared,
   ];
-  await (workload.owner.kind === 'StatefulSet' ? runStatefulSet(fleet) : runDeployment(fleet));
+  await (workload.owner.kind === 'StatefulSet' ? runStatefulSet(fake) : runDeployment(fake));
 }
 
 const hashOf = ({ name, owner }: Template) =>
   owner === null ? name : name.slice(templateName(owner, '').length);
 const sizeOf = ({ size = 0 }: Template) => size;
 
-export function hasRoom({ cluster, pods }: Fleet): boolean {
+export function hasRoom({ cluster, pods }: FakeCluster): boolean {
   return !cluster.quota && pods.length < cluster.maxPods;
 }
 
@@ -39,63 +39,63 @@ export function hasRoom({ cluster, pods }: Fleet): boolean {
  * Scales by ordinal. When all pods are Ready, deletes the outdated pod with the highest ordinal,
  * unless our webhook refuses that.
  */
-async function runStatefulSet(fleet: Fleet): Promise<void> {
-  const { workload, templates, last } = fleet;
+async function runStatefulSet(fake: FakeCluster): Promise<void> {
+  const { workload, templates, last } = fake;
   const { firstOrdinal, wanted, keepsPods } = workload;
   const newest = hashOf(templates.at(-1) as Template);
   const isWanted = (pod: Pod) => ordinalOf(pod) < firstOrdinal + wanted;
-  for (const pod of fleet.pods) if (!isWanted(pod)) fleet.change(pod.uid, { terminating: true });
-  const own = fleet.pods.filter(isWanted);
-  completeRollingUpdate(fleet, newest);
-  await createMissingOrdinals(fleet, newest);
+  for (const pod of fake.pods) if (!isWanted(pod)) fake.change(pod.uid, { terminating: true });
+  const own = fake.pods.filter(isWanted);
+  completeRollingUpdate(fake, newest);
+  await createMissingOrdinals(fake, newest);
   const [old] = own
     .filter((pod) => pod.templateHash !== newest && ordinalOf(pod) >= (keepsPods?.partition ?? 0))
     .toSorted((a, b) => ordinalOf(b) - ordinalOf(a));
-  const isHeld = fleet.isBounding && last?.deletions.get(old?.name ?? '') !== 'allowed';
-  if (old !== undefined && !isHeld && fleet.ready.length >= workload.wanted)
-    fleet.change(old.uid, { terminating: true });
+  const isHeld = fake.isBounding && last?.deletions.get(old?.name ?? '') !== 'allowed';
+  if (old !== undefined && !isHeld && fake.ready.length >= workload.wanted)
+    fake.change(old.uid, { terminating: true });
 }
 
 const ordinalOf = ({ name }: Pod) => Number(name.slice(name.lastIndexOf('-') + 1));
 
 /** The newest template becomes the current one when all pods have it, and are Ready. */
-function completeRollingUpdate(fleet: Fleet, newest: string): void {
-  const { workload, pods, ready } = fleet;
+function completeRollingUpdate(fake: FakeCluster, newest: string): void {
+  const { workload, pods, ready } = fake;
   if ((workload.currentRevision ?? newest) === newest) return;
   const updated = ready.filter(({ templateHash }) => templateHash === newest);
   if (updated.length === workload.wanted && pods.length === workload.wanted)
-    fleet.workload = { ...workload, currentRevision: newest };
+    fake.workload = { ...workload, currentRevision: newest };
 }
 
 /** Chooses each pod's template as Kubernetes does in `newVersionedStatefulSetPod`. */
-async function createMissingOrdinals(fleet: Fleet, newest: string): Promise<void> {
-  const { owner, firstOrdinal, wanted, isOrdered, keepsPods, currentRevision } = fleet.workload;
-  const pods = [...fleet.pods, ...fleet.controller.coming.map(({ pod }) => pod)];
+async function createMissingOrdinals(fake: FakeCluster, newest: string): Promise<void> {
+  const { owner, firstOrdinal, wanted, isOrdered, keepsPods, currentRevision } = fake.workload;
+  const pods = [...fake.pods, ...fake.controller.coming.map(({ pod }) => pod)];
   const current = keepsPods?.currentRevision ?? currentRevision ?? newest;
   const currentReplicas = pods.filter((it) => it.templateHash === current && !it.terminating);
   const firstUpdated = keepsPods?.partition ?? firstOrdinal + currentReplicas.length;
-  for (let ordinal = firstOrdinal; ordinal < firstOrdinal + wanted && hasRoom(fleet); ordinal++) {
+  for (let ordinal = firstOrdinal; ordinal < firstOrdinal + wanted && hasRoom(fake); ordinal++) {
     const name = `${owner.name}-${ordinal}`;
     if (!pods.some((pod) => pod.name === name))
-      await makePod(fleet, ordinal < firstUpdated ? current : newest, name);
-    if (isOrdered && !fleet.ready.some((pod) => pod.name === name)) return;
+      await makePod(fake, ordinal < firstUpdated ? current : newest, name);
+    if (isOrdered && !fake.ready.some((pod) => pod.name === name)) return;
   }
 }
 
 /** A ReplicaSet deletes pods that are not Ready first, and then the youngest. */
-async function runDeployment(fleet: Fleet): Promise<void> {
-  syncDeployment(fleet);
-  for (const set of fleet.templates) {
-    const own = fleet.pods.filter(
+async function runDeployment(fake: FakeCluster): Promise<void> {
+  syncDeployment(fake);
+  for (const set of fake.templates) {
+    const own = fake.pods.filter(
       (pod) => !pod.isDetached && !pod.terminating && pod.templateHash === hashOf(set),
     );
     const keptFirst = own.toSorted(
       (a, b) => Number(a.readySince === undefined) - Number(b.readySince === undefined),
     );
-    for (const { uid } of keptFirst.slice(sizeOf(set))) fleet.change(uid, { terminating: true });
-    const coming = fleet.controller.coming.filter(({ pod }) => pod.templateHash === hashOf(set));
-    for (let i = own.length + coming.length; i < sizeOf(set) && hasRoom(fleet); i++)
-      await makePod(fleet, hashOf(set));
+    for (const { uid } of keptFirst.slice(sizeOf(set))) fake.change(uid, { terminating: true });
+    const coming = fake.controller.coming.filter(({ pod }) => pod.templateHash === hashOf(set));
+    for (let i = own.length + coming.length; i < sizeOf(set) && hasRoom(fake); i++)
+      await makePod(fake, hashOf(set));
   }
 }
 
@@ -104,17 +104,17 @@ async function runDeployment(fleet: Fleet): Promise<void> {
  * passes `changes` to replace the bound in the same write, or `{}` to remove it.
  */
 function writeSet(
-  fleet: Fleet,
+  fake: FakeCluster,
   name: string,
   requestedSize: number,
   changes: Pick<Template, 'bound'> | null = null,
 ): void {
-  const { wanted } = fleet.workload;
-  fleet.templates = fleet.templates.map((before) => {
+  const { wanted } = fake.workload;
+  fake.templates = fake.templates.map((before) => {
     if (before.name !== name) return before;
     const { bound: _, ...unbounded } = before;
     const set = changes === null ? before : { ...unbounded, ...changes };
-    const bound = fleet.cluster.webhook === 'answers' ? set.bound : undefined;
+    const bound = fake.cluster.webhook === 'answers' ? set.bound : undefined;
     let size = requestedSize;
     if (bound !== undefined) {
       // A cap stops growth, but does not shrink the set. Any other bound is a floor.
@@ -128,17 +128,17 @@ function writeSet(
 }
 
 /** The operator's writes of ReplicaSets. */
-export function writeSets(fleet: Fleet, sets: Plan['sets']): void {
-  for (const { template, bound, size } of fleet.cluster.refused.includes('sets') ? [] : sets)
-    writeSet(fleet, template, size, bound === null ? {} : { bound });
+export function writeSets(fake: FakeCluster, sets: Plan['sets']): void {
+  for (const { template, bound, size } of fake.cluster.refused.includes('sets') ? [] : sets)
+    writeSet(fake, template, size, bound === null ? {} : { bound });
 }
 
 /**
  * One sync of the Deployment controller, in the order of Kubernetes' pkg/controller/deployment.
  * Like the real controller, it treats a resize as done even if the webhook has clamped it.
  */
-function syncDeployment(fleet: Fleet): void {
-  const { templates, workload } = fleet;
+function syncDeployment(fake: FakeCluster): void {
+  const { templates, workload } = fake;
   const { wanted, surge, unavailable, ownPace } = workload;
   const newest = templates.at(-1) as Template;
   const active = templates.filter((set) => sizeOf(set) > 0);
@@ -147,7 +147,7 @@ function syncDeployment(fleet: Fleet): void {
   if (active.some(({ desired }) => desired !== wanted)) {
     const shareOf = (set: Template) =>
       active.length === 1 ? wanted : Math.round((sizeOf(set) * (wanted && wanted + surge)) / total);
-    for (const set of active) writeSet(fleet, set.name, shareOf(set));
+    for (const set of active) writeSet(fake, set.name, shareOf(set));
     return;
   }
   const oldSets = active.filter((set) => set !== newest);
@@ -155,23 +155,23 @@ function syncDeployment(fleet: Fleet): void {
   const [largest] = active.toSorted((a, b) => sizeOf(b) - sizeOf(a));
   if (workload.isPaused && largest)
     return writeSet(
-      fleet,
+      fake,
       largest.name,
       active.length > 1 ? sizeOf(largest) + wanted + surge - total : wanted,
     );
   if (ownPace === 'Recreate') {
-    for (const set of oldSets) writeSet(fleet, set.name, 0);
-    if (oldSets.length === 0 && fleet.pods.every((pod) => pod.templateHash === hashOf(newest)))
-      writeSet(fleet, newest.name, wanted);
+    for (const set of oldSets) writeSet(fake, set.name, 0);
+    if (oldSets.length === 0 && fake.pods.every((pod) => pod.templateHash === hashOf(newest)))
+      writeSet(fake, newest.name, wanted);
     return;
   }
   // A rolling update first grows the new set, as far as maxSurge allows.
   const raised = Math.min(wanted, sizeOf(newest) + Math.max(0, wanted + surge - total));
-  if (raised !== sizeOf(newest)) return writeSet(fleet, newest.name, raised);
+  if (raised !== sizeOf(newest)) return writeSet(fake, newest.name, raised);
   const countReady = (set: Template) =>
     Math.min(
       sizeOf(set),
-      fleet.ready.filter((pod) => !pod.isDetached && pod.templateHash === hashOf(set)).length,
+      fake.ready.filter((pod) => !pod.isDetached && pod.templateHash === hashOf(set)).length,
     );
   // Then it shrinks the old sets as far as maxUnavailable allows, unready pods first.
   let removable = total - (wanted - unavailable) - (sizeOf(newest) - countReady(newest));
@@ -181,7 +181,7 @@ function syncDeployment(fleet: Fleet): void {
     const unready = Math.min(removable, sizeOf(set) - countReady(set));
     const ready = Math.max(0, Math.min(spare, countReady(set)));
     [removable, spare] = [removable - unready, spare - ready];
-    writeSet(fleet, set.name, sizeOf(set) - unready - ready);
+    writeSet(fake, set.name, sizeOf(set) - unready - ready);
   }
 }
 
@@ -189,20 +189,20 @@ function syncDeployment(fleet: Fleet): void {
  * Creates a pod of the template with the hash `spec`. Like the webhook, it pins the pod to the
  * revision that the operator's real slot code chooses.
  */
-async function makePod(fleet: Fleet, spec: string, name?: string): Promise<void> {
-  const { cluster, controller, workload, slots, secret, now } = fleet;
+async function makePod(fake: FakeCluster, spec: string, name?: string): Promise<void> {
+  const { cluster, controller, workload, slots, secret, now } = fake;
   const uid = `${workload.owner.name}-${++controller.made}`;
   const template = templateName(workload.owner, spec);
   // No reconcile runs while this pod is being made, so the webhook does not wait for one.
   const pin =
-    cluster.webhook === 'answers' && !fleet.onlyReloads
-      ? ((await slots.take('web', { template, isHurried: true })) ?? pinFromStatus(fleet, uid))
+    cluster.webhook === 'answers' && !fake.onlyReloads
+      ? ((await slots.take('web', { template, isHurried: true })) ?? pinFromStatus(fake, uid))
       : null;
-  const readsSecretLive = pin === null || pin.sources.some((it) => isRevoked(fleet.revoked, it));
-  const pinnedSecret = readsSecretLive ? null : fleet.contents.get(pin.revision)?.secret;
-  fleet.startedWith.set(uid, pinnedSecret ?? secret);
-  if (pin !== null && !fleet.hasRestartOn)
-    fleet.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
+  const readsSecretLive = pin === null || pin.sources.some((it) => isRevoked(fake.revoked, it));
+  const pinnedSecret = readsSecretLive ? null : fake.contents.get(pin.revision)?.secret;
+  fake.startedWith.set(uid, pinnedSecret ?? secret);
+  if (pin !== null && !fake.hasRestartOn)
+    fake.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
   const pod: Pod = {
     uid,
     name: name ?? uid,
@@ -224,49 +224,49 @@ async function makePod(fleet: Fleet, spec: string, name?: string): Promise<void>
         ? []
         : [`Secret/${readsSecretLive ? 'db' : pinnedName('db', pin.sources[1]?.digest)}`]),
     ],
-    ...(fleet.hasRestartOn && fleet.app.probe !== null && observeProbe(fleet.app.probe)),
+    ...(fake.hasRestartOn && fake.app.probe !== null && observeProbe(fake.app.probe)),
     ...(pin !== null && { slot: pin.slot }),
     ...(pin !== null && readsSecretLive && { hasLiveSecret: true }),
     ...(cluster.webhook === 'refuses' && { unpinnable: 'it reads other keys' }),
   };
   if (cluster.lateMs > 0) controller.coming.push({ pod, at: now + cluster.lateMs });
-  else fleet.pods = [...fleet.pods, pod];
+  else fake.pods = [...fake.pods, pod];
 }
 
 /** If no reconcile of this leader has succeeded, the webhook takes stable from the status. */
-function pinFromStatus({ failingSince, contents, progress }: Fleet, slot: string) {
+function pinFromStatus({ failingSince, contents, progress }: FakeCluster, slot: string) {
   const stable = contents.get(progress?.stable ?? '');
   if (failingSince === null || stable === undefined) return null;
   return { revision: stable.name, sources: stable.sources, slot };
 }
 
 /** Containers start. They end or become Ready, depending on the config that they read. */
-export function runKubelet(fleet: Fleet): void {
-  fleet.pods = fleet.pods.map((before) => {
+export function runKubelet(fake: FakeCluster): void {
+  fake.pods = fake.pods.map((before) => {
     if (before.lostAt !== undefined) return before;
-    const pod = runPod(fleet, before, toWholeSeconds(fleet.now + fleet.cluster.nodesAheadMs));
+    const pod = runPod(fake, before, toWholeSeconds(fake.now + fake.cluster.nodesAheadMs));
     const { uid, begunAt, containers } = pod;
     if (begunAt === undefined) return pod;
-    if (before.begunAt === undefined) fleet.startedOn.set(uid, fleet.textOf(pod));
-    if (!fleet.hasRestartOn || pod.trouble !== undefined) return pod;
-    const ready = isAppReady(fleet, pod);
+    if (before.begunAt === undefined) fake.startedOn.set(uid, fake.textOf(pod));
+    if (!fake.hasRestartOn || pod.trouble !== undefined) return pod;
+    const ready = isAppReady(fake, pod);
     if (pod === before && containers[0]?.ready === ready) return pod;
     const starts = containers[0]?.starts ?? [begunAt];
     const app = { name: 'app', ready, id: uid, starts, endedAt: null };
-    return { ...pod, containers: [app], ...observeParts(fleet, pod) };
+    return { ...pod, containers: [app], ...observeParts(fake, pod) };
   });
 }
 
-function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
-  const { cluster, app } = fleet;
+function runPod(fake: FakeCluster, pod: Pod, now: number): Pod {
+  const { cluster, app } = fake;
   // A sidecar lets the app start when it has the files.
-  if (fleet.hasRestartOn && !fleet.files.has(pod.uid)) return pod;
+  if (fake.hasRestartOn && !fake.files.has(pod.uid)) return pod;
   if (pod.begunAt === undefined && (!cluster.node || cluster.unschedulable.has(pod.name)))
     return {
       ...pod,
       trouble: { cause: 'outside', message: 'it cannot be scheduled (Unschedulable)', words: null },
     };
-  if (pod.begunAt === undefined && fleet.pods.filter((it) => it.begunAt).length >= cluster.places)
+  if (pod.begunAt === undefined && fake.pods.filter((it) => it.begunAt).length >= cluster.places)
     return {
       ...pod,
       trouble: {
@@ -281,16 +281,16 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
       ...pod,
       trouble: { cause: 'outside', message: 'its image is not there', words: null },
     };
-  const reload = fleet.reloads.get(pod.uid);
-  const pinned = fleet.contents.get(reload?.from.revision ?? '')?.text ?? fleet.textOf(pod);
-  const text = pinned === 'live' ? fleet.text : pinned;
+  const reload = fake.reloads.get(pod.uid);
+  const pinned = fake.contents.get(reload?.from.revision ?? '')?.text ?? fake.textOf(pod);
+  const text = pinned === 'live' ? fake.text : pinned;
   // The template `v2 needs 2` starts only on config that contains a 2.
   const requiredText = / needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '';
   if (!text.includes(requiredText)) return pod;
   // A container that starts again reads a Secret without a pin again.
   const hasLiveSecret = pod.slot !== undefined && pod.refersTo?.includes('Secret/db');
-  if (hasLiveSecret && pod.trouble?.cause === 'ended') fleet.startedWith.set(pod.uid, fleet.secret);
-  const isRefused = text.includes('bad') || !app.fits(text, fleet.startedWith.get(pod.uid) ?? null);
+  if (hasLiveSecret && pod.trouble?.cause === 'ended') fake.startedWith.set(pod.uid, fake.secret);
+  const isRefused = text.includes('bad') || !app.fits(text, fake.startedWith.get(pod.uid) ?? null);
   const crashes =
     isRefused ||
     (app.newPodsExit && pod.firstReadyAt === undefined) ||
@@ -305,8 +305,8 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
     pinned === app.poison ||
     !text.includes(app.needs.get(pod.name) ?? '');
   const isBooting = pod.readySince === undefined && now < (pod.begunAt ?? now) + app.startsInMs;
-  const passesProbe = runProbe(fleet, pod, !crashes && !failsProbe && !isBooting);
-  const isReady = runOtherPart(fleet, pod, text, passesProbe && !crashes);
+  const passesProbe = runProbe(fake, pod, !crashes && !failsProbe && !isBooting);
+  const isReady = runOtherPart(fake, pod, text, passesProbe && !crashes);
   // Most pods just stay Ready, and the same object is quick to compare.
   const wasHealthy = pod.readySince !== undefined && pod.firstReadyAt !== undefined && !pod.trouble;
   if (wasHealthy && !crashes && isReady) return pod;
@@ -327,14 +327,14 @@ function runPod(fleet: Fleet, pod: Pod, now: number): Pod {
 /**
  * Runs the readiness probe if it is due. Returns whether the kubelet believes that the app answers.
  */
-function runProbe(fleet: Fleet, pod: Pod, answers: boolean): boolean {
-  const { app, down, failedProbes, now } = fleet;
+function runProbe(fake: FakeCluster, pod: Pod, answers: boolean): boolean {
+  const { app, down, failedProbes, now } = fake;
   const { probe } = app;
   if (probe === null) return answers;
   const { uid } = pod;
   if (answers) down.delete(uid);
   else down.add(uid);
-  const wasReady = isAppReady(fleet, pod);
+  const wasReady = isAppReady(fake, pod);
   if (!isProbeDue(probe, uid, now)) return wasReady;
   const before = wasReady ? (failedProbes.get(uid) ?? 0) : probe.failureThreshold;
   const failures = countFailures(probe, before, answers);

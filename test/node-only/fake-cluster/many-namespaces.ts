@@ -11,15 +11,20 @@ import type { Policy, RevisionRequest } from '../../../lib/model/situation.ts';
 import { readMembership } from '../../../lib/policy/fleet-membership.ts';
 import { createFleets, type Fleets } from '../../../operator/observe/policies/fleets.ts';
 import { observeSharedChanges } from '../../../operator/observe/policies/shared-changes.ts';
-import type { Fleet } from './fleet.ts';
-import { createRestartingFleet } from './replaced-pods.ts';
+import type { FakeCluster } from './fake-cluster.ts';
+import { createRestartingCluster } from './replaced-pods.ts';
 import { isSameData } from './same-data.ts';
 
 /**
  * One namespace. `stage` is its label, and `annotation` is `fleetreload.dev/change` on ConfigMap
  * web.
  */
-export type Tenant = Fleet & { name: string; stage: string; annotation: string; writes: number };
+export type Tenant = FakeCluster & {
+  name: string;
+  stage: string;
+  annotation: string;
+  writes: number;
+};
 
 export const ALICE = { by: 'alice', reason: 'a test' };
 
@@ -38,7 +43,7 @@ export class ManyNamespaces {
 
   add(stage = '', policy: Partial<Policy> = {}, replicas = 3): Tenant {
     const name = `tenant-${this.tenants.length}`;
-    const pods = createRestartingFleet(replicas, 'good 1', 'Deployment', policy);
+    const pods = createRestartingCluster(replicas, 'good 1', 'Deployment', policy);
     const tenant: Tenant = Object.assign(pods, { name, stage, annotation: '', writes: 0 });
     const observeAlone = tenant.situation.bind(tenant);
     tenant.situation = () => {

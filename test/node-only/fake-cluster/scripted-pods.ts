@@ -16,32 +16,32 @@ import type {
 import { readPodProbes } from '../../../lib/workloads/pod-probes.ts';
 import { replacesNow } from '../../../operator/plan/move/index.ts';
 import { needsSending } from '../../../operator/plan/pods/index.ts';
-import { type Driver, Fleet } from './fleet.ts';
+import { type Driver, FakeCluster } from './fake-cluster.ts';
 import { aPolicy, aWorkload } from './settings.ts';
 
 const OWNER = 'Deployment web';
 
-export function aFleet(size: number, policy: Policy = aPolicy()): Fleet {
-  const fleet = new Fleet({ observe, act, playSecond }, policy, aWorkload('Deployment', size));
-  for (let i = 1; i <= size; i++) join(fleet, `pod-${i}`);
-  return fleet;
+export function aCluster(size: number, policy: Policy = aPolicy()): FakeCluster {
+  const fake = new FakeCluster({ observe, act, playSecond }, policy, aWorkload('Deployment', size));
+  for (let i = 1; i <= size; i++) join(fake, `pod-${i}`);
+  return fake;
 }
 
 /** Adds a Ready pod that runs stable. */
-export function join(fleet: Fleet, name: string, changes: Partial<TargetPod> = {}): void {
-  fleet.scriptedPods.set(name, {
+export function join(fake: FakeCluster, name: string, changes: Partial<TargetPod> = {}): void {
+  fake.scriptedPods.set(name, {
     uid: name,
     name,
-    bornAt: fleet.now,
+    bornAt: fake.now,
     managed: true,
     phase: 'running',
     ready: true,
     unreadySince: null,
-    startedAt: [fleet.now],
+    startedAt: [fake.now],
     endedAt: [],
     topology: {},
     link: { kind: 'connected' },
-    running: { revision: fleet.progress?.stable ?? null, at: fleet.now, proof: 'Booted' },
+    running: { revision: fake.progress?.stable ?? null, at: fake.now, proof: 'Booted' },
     asked: null,
     refused: null,
     owner: OWNER,
@@ -49,47 +49,47 @@ export function join(fleet: Fleet, name: string, changes: Partial<TargetPod> = {
   });
 }
 
-export function change(fleet: Fleet, name: string, changes: Partial<TargetPod>): void {
-  const pod = fleet.scriptedPods.get(name);
-  if (pod) fleet.scriptedPods.set(name, { ...pod, ...changes });
+export function change(fake: FakeCluster, name: string, changes: Partial<TargetPod>): void {
+  const pod = fake.scriptedPods.get(name);
+  if (pod) fake.scriptedPods.set(name, { ...pod, ...changes });
 }
 
 /** The connected pods that have not answered their assignment yet. */
-export function askedPods(fleet: Fleet): TargetPod[] {
-  return [...fleet.scriptedPods.values()].filter(
+export function askedPods(fake: FakeCluster): TargetPod[] {
+  return [...fake.scriptedPods.values()].filter(
     ({ asked, link }) => asked !== null && link.kind === 'connected',
   );
 }
 
 export function apply(
-  fleet: Fleet,
+  fake: FakeCluster,
   { name, asked, phase }: TargetPod,
   proofOfReload: Running['proof'] = 'Confirmed',
 ): void {
   const proof = phase === 'booting' ? 'Booted' : proofOfReload;
   if (asked)
-    change(fleet, name, {
+    change(fake, name, {
       asked: null,
       refused: null,
-      running: { revision: asked.revision, at: fleet.now, proof },
+      running: { revision: asked.revision, at: fake.now, proof },
     });
 }
 
 /** The sidecar has seen the pod's readiness probe pass. */
-export function reportServing(fleet: Fleet, name: string): void {
-  const running = fleet.scriptedPods.get(name)?.running;
-  if (running) change(fleet, name, { running: { ...running, isServing: true } });
+export function reportServing(fake: FakeCluster, name: string): void {
+  const running = fake.scriptedPods.get(name)?.running;
+  if (running) change(fake, name, { running: { ...running, isServing: true } });
 }
 
 /** Gives all pods a readiness probe. Its other fields have Kubernetes' defaults. */
-export function setReadinessProbes(fleet: Fleet, periodSeconds: number): void {
+export function setReadinessProbes(fake: FakeCluster, periodSeconds: number): void {
   const containers = [{ name: 'app', readinessProbe: { periodSeconds } }];
   const { probes } = readPodProbes({ containers }, true);
-  for (const name of fleet.scriptedPods.keys()) change(fleet, name, probes ? { probes } : {});
+  for (const name of fake.scriptedPods.keys()) change(fake, name, probes ? { probes } : {});
 }
 
 export function refuse(
-  fleet: Fleet,
+  fake: FakeCluster,
   { name, asked }: TargetPod,
   message: string,
   marks: Pick<
@@ -98,39 +98,39 @@ export function refuse(
   > = {},
 ): void {
   if (asked)
-    change(fleet, name, {
+    change(fake, name, {
       asked: null,
       refused: {
         revision: asked.revision,
         attempt: asked.attempt,
-        at: fleet.now,
+        at: fake.now,
         message,
         ...marks,
       },
     });
 }
 
-function playSecond(fleet: Fleet): void {
-  fleet.reconcile();
-  for (const pod of askedPods(fleet)) apply(fleet, pod);
+function playSecond(fake: FakeCluster): void {
+  fake.reconcile();
+  for (const pod of askedPods(fake)) apply(fake, pod);
 }
 
-function act(fleet: Fleet, { now }: Situation, { forSidecars }: Plan): readonly Assignment[] {
+function act(fake: FakeCluster, { now }: Situation, { forSidecars }: Plan): readonly Assignment[] {
   const news = forSidecars.filter((assignment) => {
-    const pod = fleet.scriptedPods.get(assignment.pod);
+    const pod = fake.scriptedPods.get(assignment.pod);
     // The link keeps an assignment for a sidecar that has not reported yet, and sends it after the
     // hello.
     return pod !== undefined && pod.link.kind !== 'away' && needsSending(pod, assignment);
   });
   for (const { pod, revision, attempt } of news)
-    if (fleet.scriptedPods.get(pod)?.link.kind === 'connected')
-      change(fleet, pod, { asked: { revision, attempt, at: now } });
+    if (fake.scriptedPods.get(pod)?.link.kind === 'connected')
+      change(fake, pod, { asked: { revision, attempt, at: now } });
   return news;
 }
 
-function observe(fleet: Fleet): ReturnType<Driver['observe']> {
-  const { source, progress, starts } = fleet;
-  const pods = [...fleet.scriptedPods.values()];
+function observe(fake: FakeCluster): ReturnType<Driver['observe']> {
+  const { source, progress, starts } = fake;
+  const pods = [...fake.scriptedPods.values()];
   const observed = {
     pods,
     driver: 'reload',
@@ -139,7 +139,7 @@ function observe(fleet: Fleet): ReturnType<Driver['observe']> {
     kept: [],
     budgets: [],
   } as const;
-  if (!fleet.hasRestartOn) return observed;
+  if (!fake.hasRestartOn) return observed;
   const replacesFor = (running: readonly string[]) =>
     replacesNow({ startOf: (it) => starts.get(it), progress, running, hasDetached: false });
   const running = pods.flatMap((pod) => pod.running?.revision ?? []);

@@ -1,8 +1,8 @@
 import { parse, stringify } from 'yaml';
-import type { Kind } from './fleet.ts';
+import type { Kind } from './test-app.ts';
 
 /** The same fleet as a user would write it, without our sidecar and its volumes. */
-export function plainFleet(kind: Kind): Kind {
+export function plainKind(kind: Kind): Kind {
   return {
     ...kind,
     manifests: {

@@ -5,7 +5,7 @@
 
 import type { Assignment, Revision, Running } from '../../../lib/model/situation.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
-import type { Fleet } from './fleet.ts';
+import type { FakeCluster } from './fake-cluster.ts';
 
 export type PodFiles = Running & { readonly revision: Revision };
 
@@ -17,17 +17,17 @@ export type AppReload = {
   readonly asked: (Assignment & { readonly at: number }) | null;
 };
 
-export function swapFiles(fleet: Fleet, assignment: Assignment): void {
-  const { app, files, reloads, now } = fleet;
+export function swapFiles(fake: FakeCluster, assignment: Assignment): void {
+  const { app, files, reloads, now } = fake;
   const { uid, revision } = assignment;
-  const pod = fleet.pods.find((it) => it.uid === uid);
+  const pod = fake.pods.find((it) => it.uid === uid);
   if (pod?.begunAt === undefined)
     return void files.set(uid, { revision, at: now, proof: 'Booted' });
-  fleet.log(`reload ${uid}`);
+  fake.log(`reload ${uid}`);
   // Like a Go program, the app catches the signal from its start. So its sidecar sees no obstacle.
   const isRunning = pod.trouble === undefined && pod.firstReadyAt === undefined;
-  const isStarting = isRunning && now + fleet.cluster.nodesAheadMs < pod.begunAt + app.startsInMs;
-  if (isStarting) fleet.endedByTrigger.add(uid);
+  const isStarting = isRunning && now + fake.cluster.nodesAheadMs < pod.begunAt + app.startsInMs;
+  if (isStarting) fake.endedByTrigger.add(uid);
   const from = reloads.get(uid)?.from ?? files.get(uid);
   files.set(uid, { revision, at: now, proof: app.hasVerify ? 'Confirmed' : 'Delivered' });
   // A crashing app reads the files at its next start.
@@ -37,33 +37,36 @@ export function swapFiles(fleet: Fleet, assignment: Assignment): void {
 }
 
 /** Apps finish loading, and sidecars with `verify` confirm that. */
-export function finishReloads(fleet: Fleet): void {
-  for (const [uid, { until, asked }] of fleet.reloads) {
-    if (fleet.now < until) continue;
-    fleet.reloads.delete(uid);
-    if (asked) report(fleet, uid, { revision: asked.revision, at: fleet.now, proof: 'Confirmed' });
+export function finishReloads(fake: FakeCluster): void {
+  for (const [uid, { until, asked }] of fake.reloads) {
+    if (fake.now < until) continue;
+    fake.reloads.delete(uid);
+    if (asked) report(fake, uid, { revision: asked.revision, at: fake.now, proof: 'Confirmed' });
   }
 }
 
 /** As sidecar/runtime/repeat-probes.ts does. */
-export function repeatProbes(fleet: Fleet): void {
-  const { app, policy, now } = fleet;
+export function repeatProbes(fake: FakeCluster): void {
+  const { app, policy, now } = fake;
   if (app.hasVerify || app.probe?.kind !== 'http') return;
-  for (const { uid } of fleet.pods) {
-    const files = fleet.files.get(uid);
+  for (const { uid } of fake.pods) {
+    const files = fake.files.get(uid);
     if (files?.proof !== 'Delivered' || files.isServing) continue;
     const isProbing = now > files.at && now <= files.at + policy.timeoutMs;
-    if (isProbing && !fleet.down.has(uid)) report(fleet, uid, { ...files, isServing: true });
+    if (isProbing && !fake.down.has(uid)) report(fake, uid, { ...files, isServing: true });
   }
 }
 
 /** The files that the pod's sidecar has last acknowledged. */
-export function acknowledgedFiles({ reloads, files }: Fleet, { uid }: Pod): PodFiles | undefined {
+export function acknowledgedFiles(
+  { reloads, files }: FakeCluster,
+  { uid }: Pod,
+): PodFiles | undefined {
   const reload = reloads.get(uid);
   return reload?.asked ? reload.from : files.get(uid);
 }
 
-function report(fleet: Fleet, uid: string, files: PodFiles): void {
-  fleet.files.set(uid, files);
-  fleet.reconciledInputs = null;
+function report(fake: FakeCluster, uid: string, files: PodFiles): void {
+  fake.files.set(uid, files);
+  fake.reconciledInputs = null;
 }

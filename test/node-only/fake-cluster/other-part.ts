@@ -5,7 +5,7 @@
  */
 
 import type { Pod } from '../../../lib/workloads/pods.ts';
-import type { Fleet } from './fleet.ts';
+import type { FakeCluster } from './fake-cluster.ts';
 import { countFailures, isProbeDue, type ReadinessProbe } from './readiness-probe.ts';
 
 export type OtherPart = {
@@ -15,13 +15,18 @@ export type OtherPart = {
 };
 
 /** Whether the app's container is ready, whatever the pod's Ready condition says. */
-export function isAppReady({ parts }: Fleet, { uid, readySince }: Pod): boolean {
+export function isAppReady({ parts }: FakeCluster, { uid, readySince }: Pod): boolean {
   return parts.get(uid)?.isAppReady ?? readySince !== undefined;
 }
 
 /** Runs the part's check if it is due. Returns whether the pod is Ready. */
-export function runOtherPart(fleet: Fleet, { uid }: Pod, text: string, isUp: boolean): boolean {
-  const { app, down, parts, now } = fleet;
+export function runOtherPart(
+  fake: FakeCluster,
+  { uid }: Pod,
+  text: string,
+  isUp: boolean,
+): boolean {
+  const { app, down, parts, now } = fake;
   if (app.otherPart === null) return isUp;
   const { check } = app.otherPart;
   if (text.includes('wrong')) down.add(uid);
@@ -34,7 +39,7 @@ export function runOtherPart(fleet: Fleet, { uid }: Pod, text: string, isUp: boo
 }
 
 /** What the operator keeps of the part. */
-export function observeParts({ app, parts }: Fleet, { uid }: Pod): Partial<Pod> {
+export function observeParts({ app, parts }: FakeCluster, { uid }: Pod): Partial<Pod> {
   if (app.otherPart === null) return {};
   const { kind, check } = app.otherPart;
   const ready = (parts.get(uid)?.failures ?? Infinity) < check.failureThreshold;

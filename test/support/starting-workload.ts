@@ -4,15 +4,15 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Cluster } from './cluster.ts';
 import { keepLogs } from './cluster-text.ts';
 import { isReady, type Pod, SOME_CPU } from './containers.ts';
-import { makeAnew } from './fleet.ts';
 import { kubectl } from './kubectl.ts';
+import { makeAnew } from './test-app.ts';
 import { hasDefaultTimings } from './timings.ts';
 import { HANG_MS, PROBE_TIMEOUT_SECONDS, until } from './until.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
 
 /** Pods without a sidecar that read their config only at startup, and are restarted in waves. */
-export type StartingFleet = {
+export type StartingWorkload = {
   readonly namespace: string;
   readonly status: () => Status;
   /** The pods that are not terminating. */
@@ -46,11 +46,11 @@ export type Shape = {
   readonly filesAlone?: boolean;
 };
 
-export async function createStartingFleet(
+export async function createStartingWorkload(
   namespace: string,
   shape: Shape,
   cluster: Cluster,
-): Promise<StartingFleet> {
+): Promise<StartingWorkload> {
   await makeAnew(namespace);
   const seen = new Map<string, Pod>();
   const policies = await cluster.follow<ReloadPolicy>(
@@ -73,7 +73,7 @@ export async function createStartingFleet(
           metadata.deletionTimestamp === undefined && metadata.labels?.['app'] === 'web',
       );
   const status = () => policies.get(`${namespace}/web`)?.status ?? {};
-  const fleet: StartingFleet = {
+  const testApp: StartingWorkload = {
     namespace,
     status,
     pods,
@@ -108,20 +108,20 @@ export async function createStartingFleet(
         '--wait=false',
       ])),
   };
-  await fleet.edit('1');
+  await testApp.edit('1');
   if (shape.secret) await apply(shape.secret);
   const makePolicy = async () => {
     await apply(policyOf(shape));
-    await fleet.until(
+    await testApp.until(
       'the policy has a stable revision',
       ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined,
     );
   };
   if (!shape.adopted) await makePolicy();
   await apply(workloadOf(shape));
-  await fleet.waitForReadyPods(shape.replicas);
+  await testApp.waitForReadyPods(shape.replicas);
   if (shape.adopted) await makePolicy();
-  return fleet;
+  return testApp;
 }
 
 /**

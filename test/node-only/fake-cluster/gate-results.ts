@@ -3,18 +3,18 @@
  */
 
 import type { Gate, Measurement } from '../../../lib/model/situation.ts';
-import type { Fleet } from './fleet.ts';
+import type { FakeCluster } from './fake-cluster.ts';
 
 /** Adds a result of that gate to the present bake. The results of an earlier bake are dropped. */
-export function recordMeasurement(fleet: Fleet, gate: string, measurement: Measurement): void {
-  const { rollout = 0, wave = 0, bakeStartedAt } = fleet.progress ?? {};
-  const since = fleet.last?.measure?.since ?? bakeStartedAt ?? 0;
-  const { measured } = fleet;
+export function recordMeasurement(fake: FakeCluster, gate: string, measurement: Measurement): void {
+  const { rollout = 0, wave = 0, bakeStartedAt } = fake.progress ?? {};
+  const since = fake.last?.measure?.since ?? bakeStartedAt ?? 0;
+  const { measured } = fake;
   const isSameBake =
     measured?.rollout === rollout && measured.wave === wave && measured.since === since;
   const measurements = new Map(isSameBake ? measured.measurements : []);
   measurements.set(gate, [...(measurements.get(gate) ?? []), measurement].slice(-10));
-  fleet.measured = { rollout, wave, since, measurements };
+  fake.measured = { rollout, wave, since, measurements };
 }
 
 /**
@@ -23,13 +23,13 @@ export function recordMeasurement(fleet: Fleet, gate: string, measurement: Measu
  * instead of 1.
  */
 export function measureGates(
-  fleet: Fleet,
+  fake: FakeCluster,
   isWrong: (uid: string) => boolean = () => false,
   wrongValue = 2,
 ): void {
-  const asked = fleet.last?.measure?.canary;
+  const asked = fake.last?.measure?.canary;
   if (asked === undefined) return;
-  const at = fleet.now;
+  const at = fake.now;
   const wrong = asked.filter(isWrong).map((pod) => ({ pod, message: `${pod} answered 500` }));
   const results: Record<Gate['kind'], Measurement> = {
     answers: { kind: 'answers', at, asked, wrong },
@@ -44,5 +44,5 @@ export function measureGates(
     },
     job: { kind: 'job', at, state: wrong.length > 0 ? 'failed' : 'succeeded', words: '' },
   };
-  for (const { name, kind } of fleet.policy.gates) recordMeasurement(fleet, name, results[kind]);
+  for (const { name, kind } of fake.policy.gates) recordMeasurement(fake, name, results[kind]);
 }

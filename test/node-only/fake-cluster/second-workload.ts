@@ -7,7 +7,7 @@ import type { Revision, Situation } from '../../../lib/model/situation.ts';
 import { workloadId } from '../../../lib/workloads/workload-id.ts';
 import { describeDependency } from '../../../operator/observe/policies/observe-dependencies.ts';
 import { type OtherPolicy, stopsOthers, whoseTurn } from '../../../operator/plan/holds/index.ts';
-import { Fleet } from './fleet.ts';
+import { FakeCluster } from './fake-cluster.ts';
 import { runControllers, runKubelet } from './kubernetes.ts';
 import { offerSlots, reconcileIfDue, runDetachedQueue } from './replaced-pods.ts';
 import { isSameData } from './same-data.ts';
@@ -17,13 +17,13 @@ export type Policies = 'one policy' | 'two policies';
 
 /** Returns the fleet of `api`, which has no pods yet. Its first template is `a1`. */
 export function addSecondWorkload(
-  web: Fleet,
+  web: FakeCluster,
   kind: WorkloadKind,
   replicas: number,
   policies: Policies,
-): Fleet {
+): FakeCluster {
   const owner = workloadId(kind, 'api');
-  const api = new Fleet(web.driver, web.policy, { ...aWorkload(kind, replicas), owner });
+  const api = new FakeCluster(web.driver, web.policy, { ...aWorkload(kind, replicas), owner });
   api.templates = [aTemplate(owner, 'a1', 1)];
   api.app.startsInMs = web.app.startsInMs;
   api.app.probe = web.app.probe;
@@ -33,9 +33,12 @@ export function addSecondWorkload(
   return added;
 }
 
-function sharePolicy(web: Fleet, { workload, templates, pods, controller, app }: Fleet): Fleet {
+function sharePolicy(
+  web: FakeCluster,
+  { workload, templates, pods, controller, app }: FakeCluster,
+): FakeCluster {
   // All other fields belong to the policy or the cluster, so `api` reads them from `web`.
-  const api: Fleet = Object.assign(Object.create(web), {
+  const api: FakeCluster = Object.assign(Object.create(web), {
     workload,
     templates,
     pods,
@@ -56,7 +59,7 @@ function sharePolicy(web: Fleet, { workload, templates, pods, controller, app }:
       };
     },
     act: (_, situation, plan) => {
-      const news = [web, api].flatMap((fleet) => act(fleet, situation, plan));
+      const news = [web, api].flatMap((fake) => act(fake, situation, plan));
       const both = {
         slots: web.slots,
         contents: web.contents,
@@ -72,7 +75,7 @@ function sharePolicy(web: Fleet, { workload, templates, pods, controller, app }:
   return api;
 }
 
-function shareSource(web: Fleet, api: Fleet): Fleet {
+function shareSource(web: FakeCluster, api: FakeCluster): FakeCluster {
   Object.assign(api, {
     cluster: web.cluster,
     logEntries: web.logEntries,
@@ -80,11 +83,11 @@ function shareSource(web: Fleet, api: Fleet): Fleet {
   });
   Object.defineProperty(api, 'now', { get: () => web.now });
   const { driver } = web;
-  const observeBeside = (other: Fleet) => (fleet: Fleet) => ({
-    ...driver.observe(fleet),
-    turn: findTurn(fleet, other),
-    candidateRefusedBy: findRefuser(fleet, other),
-    dependencies: findDependencies(fleet, other),
+  const observeBeside = (other: FakeCluster) => (fake: FakeCluster) => ({
+    ...driver.observe(fake),
+    turn: findTurn(fake, other),
+    candidateRefusedBy: findRefuser(fake, other),
+    dependencies: findDependencies(fake, other),
   });
   const reconcileWeb = watch(web, () => api.progress);
   const reconcileApi = watch(api, () => web.progress);
@@ -103,21 +106,27 @@ function shareSource(web: Fleet, api: Fleet): Fleet {
 }
 
 /** As `waitForTurn` does. These reconciles never overlap, so no policy has to claim its turn. */
-function findTurn({ source, progress: own, now }: Fleet, other: Fleet): Situation['turn'] {
+function findTurn(
+  { source, progress: own, now }: FakeCluster,
+  other: FakeCluster,
+): Situation['turn'] {
   if (source.kind !== 'present') return null;
   if (own?.stable == null || own.stable === source.revision) return null;
   return whoseTurn(describeOther(other, source.revision), now);
 }
 
 /** As `findCandidateRefuser` does. */
-function findRefuser({ progress: own, contents, now }: Fleet, other: Fleet): string | undefined {
+function findRefuser(
+  { progress: own, contents, now }: FakeCluster,
+  other: FakeCluster,
+): string | undefined {
   if (own?.candidate == null || own.candidate === own.stable) return undefined;
   if (contents.get(own.candidate)?.secret !== contents.get(own.stable ?? '')?.secret)
     return undefined;
   return describeOther(other, own.candidate).find((it) => stopsOthers(it, now))?.name;
 }
 
-function describeOther({ progress, workload, pods }: Fleet, edit: Revision): OtherPolicy[] {
+function describeOther({ progress, workload, pods }: FakeCluster, edit: Revision): OtherPolicy[] {
   if (progress === null) return [];
   return [
     {
@@ -132,28 +141,31 @@ function describeOther({ progress, workload, pods }: Fleet, edit: Revision): Oth
 }
 
 /** As `observeDependencies` does. */
-function findDependencies({ progress: own }: Fleet, { progress, workload, pods }: Fleet) {
+function findDependencies(
+  { progress: own }: FakeCluster,
+  { progress, workload, pods }: FakeCluster,
+) {
   if (own?.candidate == null || own.candidate === own.stable || workload.wanted !== 1) return [];
   const hasEdit = (progress?.candidate ?? progress?.stable) === own.candidate;
   return hasEdit ? [describeDependency(workload.owner.name, pods)] : [];
 }
 
 /** Returns a `reconcileIfDue` that also reconciles after a change of `read()`. */
-function watch(fleet: Fleet, read: () => unknown): () => void {
+function watch(fake: FakeCluster, read: () => unknown): () => void {
   let before: unknown;
   return () => {
-    if (!isSameData(read(), before)) fleet.reconciledInputs = null;
+    if (!isSameData(read(), before)) fake.reconciledInputs = null;
     before = read();
-    reconcileIfDue(fleet);
+    reconcileIfDue(fake);
   };
 }
 
-async function playBoth(fleets: readonly Fleet[], reconcile: () => void): Promise<void> {
+async function playBoth(fleets: readonly FakeCluster[], reconcile: () => void): Promise<void> {
   reconcile();
-  for (const fleet of fleets) {
-    runDetachedQueue(fleet);
-    await runControllers(fleet);
+  for (const fake of fleets) {
+    runDetachedQueue(fake);
+    await runControllers(fake);
   }
   reconcile();
-  for (const fleet of fleets) runKubelet(fleet);
+  for (const fake of fleets) runKubelet(fake);
 }

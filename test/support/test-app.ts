@@ -16,7 +16,7 @@ import { stays } from './stays.ts';
 import { until } from './until.ts';
 
 /** The pods of a test app in their own namespace, with one policy named `web`. */
-export type Fleet = {
+export type TestApp = {
   readonly namespace: string;
   readonly cluster: Cluster;
   readonly operator: Operator;
@@ -101,13 +101,13 @@ export type Kind = {
  * Recreates the namespace first, unless `isThere` says that the caller has already called
  * `makeAnew`.
  */
-export async function createFleet(
+export async function createTestApp(
   namespace: string,
   kind: Kind,
   cluster: Cluster,
   operator: Operator,
   { isThere = false }: { readonly isThere?: boolean } = {},
-): Promise<Fleet> {
+): Promise<TestApp> {
   if (!isThere) await makeAnew(namespace);
   const statuses: ReloadPolicyStatus[] = [];
   const apiPath = `/apis/fleetreload.dev/v1alpha1/namespaces/${namespace}`;
@@ -130,7 +130,7 @@ export async function createFleet(
       )
       .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   const status = (policy = 'web') => policies.get(`${namespace}/${policy}`)?.status ?? {};
-  const fleet: Fleet = {
+  const testApp: TestApp = {
     namespace,
     cluster,
     operator,
@@ -150,20 +150,20 @@ export async function createFleet(
     },
     rollOut: async (content) => {
       const next = (status().rollout ?? 0) + 1;
-      await fleet.edit(content);
-      return await fleet.ended(next);
+      await testApp.edit(content);
+      return await testApp.ended(next);
     },
     ended: async (rollout) => {
-      await fleet.until(
+      await testApp.until(
         `rollout ${rollout} has ended`,
         (it) => it.rollout === rollout && it.outcome !== undefined,
       );
       // The operator writes the Reload after the policy's status.
       await until(
         `Reload web-${rollout} says so`,
-        async () => (await fleet.reload(rollout))?.status?.outcome !== undefined,
+        async () => (await testApp.reload(rollout))?.status?.outcome !== undefined,
       );
-      return (await fleet.reload(rollout)) as Reload;
+      return (await testApp.reload(rollout)) as Reload;
     },
     reload: (rollout) => cluster.kube.get<Reload>(`${apiPath}/reloads/web-${rollout}`),
     events: async () =>
@@ -185,7 +185,7 @@ export async function createFleet(
         ]),
       ),
     waitForReloads: async (before, total) => {
-      const reloads = () => since(before, fleet.reloadCounts());
+      const reloads = () => since(before, testApp.reloadCounts());
       const sum = () => counts(reloads()).reduce((a, b) => a + b, 0);
       await until(`the apps have logged ${total} reloads`, () => sum() >= total);
       return reloads();
@@ -194,7 +194,7 @@ export async function createFleet(
       stays(
         'nobody is told to reload',
         () => {
-          const reloads = counts(since(before, fleet.reloadCounts()));
+          const reloads = counts(since(before, testApp.reloadCounts()));
           return reloads.length > 0 && reloads.every((count) => count === 0);
         },
         1000,
@@ -210,7 +210,7 @@ export async function createFleet(
       ),
     serves: (version) =>
       until(`every pod serves ${version}`, async () => {
-        const versions = Object.values(await fleet.serving());
+        const versions = Object.values(await testApp.serving());
         return versions.length > 0 && versions.every((it) => it === version);
       }),
     applyPolicy: async () => void (await apply(kind.manifests.policy)),
@@ -226,9 +226,9 @@ export async function createFleet(
         JSON.stringify({ spec }),
       ])),
     patchAndWait: async (spec) => {
-      await fleet.patch(spec);
+      await testApp.patch(spec);
       const policy = await cluster.kube.get<ReloadPolicy>(`${apiPath}/reloadpolicies/web`);
-      await fleet.until(
+      await testApp.until(
         'the operator has seen the patch',
         (it) => it.observedGeneration === policy?.metadata.generation,
       );
@@ -245,24 +245,24 @@ export async function createFleet(
       }),
   };
 
-  await fleet.edit(kind.first);
-  await fleet.applyPolicy();
-  await fleet.until(
+  await testApp.edit(kind.first);
+  await testApp.applyPolicy();
+  await testApp.until(
     'the operator has adopted the source',
     ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined,
   );
   await apply(kind.manifests.pods);
-  await fleet.waitForReadyPods(kind.replicas);
+  await testApp.waitForReadyPods(kind.replicas);
   if (kind.replicas === 0) await podsAreLetIn(namespace);
-  else await waitUntilOperatorSeesReady(fleet);
-  return fleet;
+  else await waitUntilOperatorSeesReady(testApp);
+  return testApp;
 }
 
 /**
  * The operator's watch of pods may lag behind ours, and a wave counts only pods that have started.
  * The metrics have the current count. The status has it up to 10 s later.
  */
-function waitUntilOperatorSeesReady({ namespace, operator, replicas }: Fleet): Promise<void> {
+function waitUntilOperatorSeesReady({ namespace, operator, replicas }: TestApp): Promise<void> {
   const series = `fleetreload_fleet_pods{namespace="${namespace}",policy="web",state="ready"} ${replicas}\n`;
   return until(`the operator sees ${replicas} Ready pods`, async () =>
     (await operator.metrics().catch(() => '')).includes(series),

@@ -9,17 +9,17 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Cluster } from './cluster.ts';
 import { keepLogs } from './cluster-text.ts';
 import { isReady, type Pod } from './containers.ts';
-import { makeAnew } from './fleet.ts';
 import { kubectl, onCluster } from './kubectl.ts';
 import { createRequest } from './requests.ts';
-import { ask } from './starting-fleet.ts';
+import { ask } from './starting-workload.ts';
+import { makeAnew } from './test-app.ts';
 import { until } from './until.ts';
 
 type Status = NonNullable<ReloadPolicy['status']>;
 type Values = Readonly<Record<string, string | number | boolean>>;
 
 /** An app and its config in a user's own chart, `release-chart`, and a policy beside it. */
-export type ReleasedFleet = {
+export type ReleasedWorkload = {
   readonly namespace: string;
   readonly status: () => Status;
   readonly pods: () => readonly Pod[];
@@ -80,7 +80,7 @@ const HANDLES = {
   hot: { http: { port: 8080, path: '/-/reload' }, timeout: '5s' },
 };
 
-export async function createReleasedFleet(
+export async function createReleasedWorkload(
   way: Way,
   namespace: string,
   { values = {}, policy = {}, spec = {} }: Shape,
@@ -111,11 +111,11 @@ export async function createReleasedFleet(
   const waitFor = async (what: string, holds: () => boolean | Promise<boolean>) => {
     await until(what, holds, 180_000).catch(async (error: unknown) => {
       throw new Error(
-        `${String(error)}: ${JSON.stringify([await fleet.responses(), status()], null, 1)}`,
+        `${String(error)}: ${JSON.stringify([await testApp.responses(), status()], null, 1)}`,
       );
     });
   };
-  const fleet: ReleasedFleet = {
+  const testApp: ReleasedWorkload = {
     namespace,
     status,
     pods,
@@ -130,7 +130,7 @@ export async function createReleasedFleet(
     comesTo: (...responses) =>
       waitFor(
         `the pods say ${responses.join(', ')}`,
-        async () => (await fleet.responses()).join() === responses.toSorted().join(),
+        async () => (await testApp.responses()).join() === responses.toSorted().join(),
       ),
     upgrade: async (given, { wait = true } = {}) =>
       void (await helm(
@@ -144,24 +144,24 @@ export async function createReleasedFleet(
     helm,
     kubectl: run,
     until: (what, holds) => waitFor(what, () => holds(status())),
-    count: async (response) => (await fleet.responses()).filter((it) => it === response).length,
+    count: async (response) => (await testApp.responses()).filter((it) => it === response).length,
     started: () => uids.size,
     fewestReady: () => fewestReady,
     scale: (replicas) => run('scale', 'deployment/web', `--replicas=${replicas}`),
     awaitsApproval: () =>
-      fleet.until('a wave waits for approval', ({ reasons = [] }) =>
+      testApp.until('a wave waits for approval', ({ reasons = [] }) =>
         reasons.some((it) => it.reason === 'AwaitingApproval'),
       ),
     approve: async () => {
-      await fleet.awaitsApproval();
+      await testApp.awaitsApproval();
       await createRequest({ namespace }, { action: 'Approve', rollout: status().rollout, wave: 2 });
     },
     isRefused: async (...responses) => {
-      await fleet.until(
+      await testApp.until(
         'the rollout went back',
         ({ phase, outcome }) => phase === 'Degraded' && outcome === 'RolledBack',
       );
-      await fleet.comesTo(...responses);
+      await testApp.comesTo(...responses);
     },
   };
   const policyManifest = {
@@ -193,10 +193,10 @@ export async function createReleasedFleet(
     '--wait',
     '--timeout=3m',
   );
-  await fleet.until(
+  await testApp.until(
     'the policy has a stable revision',
     ({ phase, stableRevision }) => phase === 'Healthy' && stableRevision !== undefined,
   );
   fewestReady = pods().filter(isReady).length;
-  return fleet;
+  return testApp;
 }

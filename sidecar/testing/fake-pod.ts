@@ -19,7 +19,7 @@ import type { Decision, Effect, SidecarState, Work, WorkResult } from '../state/
 export type Behaviour = 'takes' | 'keeps' | 'gone';
 
 /** Creates a pod without files. With `watches`, the app reloads whenever its files are swapped. */
-export function fleetOfOne(
+export function fakePod(
   behaviour: (content: string) => Behaviour = () => 'takes',
   watches = false,
 ) {
@@ -222,7 +222,7 @@ export function fleetOfOne(
   };
 }
 
-export type FleetOfOne = ReturnType<typeof fleetOfOne>;
+export type FakePod = ReturnType<typeof fakePod>;
 
 let sequence = 0;
 
@@ -269,11 +269,8 @@ export function assigned(
 }
 
 /** A pod whose app has started on `r1`. Its `acks` and `done` are empty. */
-export function aRunningPod(
-  behaviour?: (content: string) => Behaviour,
-  watches = false,
-): FleetOfOne {
-  const fleet = fleetOfOne(behaviour, watches);
+export function aRunningPod(behaviour?: (content: string) => Behaviour, watches = false): FakePod {
+  const fleet = fakePod(behaviour, watches);
   fleet.post(assigned('r1', '1.1', fleet.handle));
   fleet.settle();
   fleet.start();

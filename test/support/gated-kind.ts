@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { appFleet } from './app-fleet.ts';
-import { counts, type Fleet, since } from './fleet.ts';
+import { nodeKind } from './node-kind.ts';
+import { counts, since, type TestApp } from './test-app.ts';
 
 /** An app that accepts every config and stays Ready, so only a gate can detect a bad config. */
-export const GATED_FLEET = appFleet({
+export const GATED_KIND = nodeKind({
   replicas: 2,
   waves: '[{ upTo: 1, bake: 4s }, { upTo: 100%, bake: 1s }]',
   maxUnavailable: 2,
@@ -12,8 +12,8 @@ export const GATED_FLEET = appFleet({
 });
 
 /** Replaces the policy's HTTP, metrics and Job gates. */
-export function gated(fleet: Fleet, gates: object): Promise<void> {
-  return fleet.patch({ gates: { http: null, metrics: null, job: null, ...gates } });
+export function gated(testApp: TestApp, gates: object): Promise<void> {
+  return testApp.patch({ gates: { http: null, metrics: null, job: null, ...gates } });
 }
 
 /**
@@ -21,13 +21,13 @@ export function gated(fleet: Fleet, gates: object): Promise<void> {
  * never.
  */
 export async function comesBack(
-  fleet: Fleet,
+  testApp: TestApp,
   content: string,
 ): Promise<{ readonly message: string; readonly canary: string }> {
-  const before = fleet.reloadCounts();
-  const reload = await fleet.rollOut(content);
+  const before = testApp.reloadCounts();
+  const reload = await testApp.rollOut(content);
   assert.equal(reload.status?.outcome, 'RolledBack');
-  const reloads = since(before, fleet.reloadCounts());
+  const reloads = since(before, testApp.reloadCounts());
   assert.deepEqual(counts(reloads), [0, 2]);
   const [canary = ''] = Object.entries(reloads).flatMap(([name, count]) =>
     count > 0 ? [name] : [],

@@ -3,14 +3,14 @@ import { get } from 'node:http';
 import { parseAllDocuments, stringify } from 'yaml';
 import { readQuickPolicy } from '../../hack/demo/quick-policy.ts';
 import { type Pod, pidOf } from './containers.ts';
-import type { Kind } from './fleet.ts';
+import type { Kind } from './test-app.ts';
 import { PROBE_TIMEOUT_SECONDS } from './until.ts';
 
 /**
  * Builds a fleet from the manifests in examples/nginx, so that the tests also cover the example.
  * The caller sets the replicas, the waves and `maxUnavailable`.
  */
-export function nginxFleet({
+export function nginxKind({
   replicas,
   timeout,
   ...spec

@@ -7,7 +7,7 @@ import {
   type Stage,
   stageOf,
 } from '../../../operator/report/traces/spans.ts';
-import type { Fleet } from './fleet.ts';
+import type { FakeCluster } from './fake-cluster.ts';
 import { measureGates } from './gate-results.ts';
 import { apply, askedPods, refuse } from './scripted-pods.ts';
 
@@ -25,7 +25,7 @@ const POLICY = { uid: 'u', namespace: 'shop', name: 'web' };
  * reconcile, and all gates pass.
  */
 export function trace(
-  fleet: Fleet,
+  fake: FakeCluster,
   seconds: number,
   { refusalOf = () => undefined, happen = () => {} }: TraceOptions = {},
 ): readonly Span[] {
@@ -33,17 +33,17 @@ export function trace(
   let stage: Stage | null = null;
   for (let second = 0; second < seconds; second++) {
     happen(second);
-    measureGates(fleet);
-    const situation = fleet.situation();
-    const { progress: after } = fleet.reconcile();
+    measureGates(fake);
+    const situation = fake.situation();
+    const { progress: after } = fake.reconcile();
     spans.push(...rolloutSpans({ policy: POLICY, situation, after, stage }));
-    stage = stageOf(after, stage, fleet.now);
-    for (const targetPod of askedPods(fleet)) {
+    stage = stageOf(after, stage, fake.now);
+    for (const targetPod of askedPods(fake)) {
       const refusal = refusalOf(targetPod, second);
-      if (refusal === undefined) apply(fleet, targetPod);
-      else refuse(fleet, targetPod, refusal);
+      if (refusal === undefined) apply(fake, targetPod);
+      else refuse(fake, targetPod, refusal);
     }
-    fleet.now += 1_000;
+    fake.now += 1_000;
   }
   return spans;
 }

@@ -45,13 +45,13 @@ import type { AppReload, PodFiles } from './sidecars.ts';
 export type Driver = {
   /** What the planner sees of pods and workloads. */
   readonly observe: (
-    fleet: Fleet,
+    fake: FakeCluster,
   ) => Pick<Situation, 'pods' | 'driver' | 'workloads' | 'removed' | 'kept' | 'budgets'> &
     Partial<Situation>;
   /** Carries the plan out. Returns the assignments that were sent to a sidecar. */
-  readonly act: (fleet: Fleet, situation: Situation, plan: Plan) => readonly Assignment[];
+  readonly act: (fake: FakeCluster, situation: Situation, plan: Plan) => readonly Assignment[];
   /** All that happens in one second of `Fleet.runs`. */
-  readonly playSecond: (fleet: Fleet) => Promise<void> | void;
+  readonly playSecond: (fake: FakeCluster) => Promise<void> | void;
 };
 
 type Content = RevisionContent & { readonly text: string; readonly secret: string | null };
@@ -61,7 +61,7 @@ const DIGEST_KEY = Buffer.alloc(32, 7);
 /**
  * One policy and its pods in memory, around the real planner. Time passes only when a test says so.
  */
-export class Fleet {
+export class FakeCluster {
   driver: Driver;
   now = 1_000_000;
 

@@ -2,10 +2,10 @@ import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { CANARY } from './canary.ts';
 import { SOME_CPU } from './containers.ts';
-import type { Kind } from './fleet.ts';
+import type { Kind } from './test-app.ts';
 import { PROBE_TIMEOUT_SECONDS } from './until.ts';
 
-export type AppFleet = {
+export type NodeKindOptions = {
   readonly replicas: number;
   /** YAML of `spec.waves`. */
   readonly waves: string;
@@ -27,7 +27,7 @@ export type AppFleet = {
  * Pods that run reload-app.ts. They reload on an HTTP request or a file change, and report their
  * version over HTTP.
  */
-export function appFleet({
+export function nodeKind({
   replicas,
   waves,
   maxUnavailable,
@@ -37,7 +37,7 @@ export function appFleet({
   timeout = '6s',
   isProbed = true,
   hasOtherSecret = false,
-}: AppFleet): Kind {
+}: NodeKindOptions): Kind {
   const secret = source === 'Secret';
   return {
     replicas,
@@ -101,7 +101,7 @@ function versionAt(ip: string, timeoutMs = 5000): Promise<string> {
   });
 }
 
-type Pods = Required<Omit<AppFleet, 'waves' | 'maxUnavailable' | 'timeout'>>;
+type Pods = Required<Omit<NodeKindOptions, 'waves' | 'maxUnavailable' | 'timeout'>>;
 
 const READINESS_PROBE = `{ httpGet: { path: /healthz, port: 8080 }, periodSeconds: 1, timeoutSeconds: ${PROBE_TIMEOUT_SECONDS}, failureThreshold: 1 }`;
 

@@ -1,11 +1,11 @@
-export { Fleet } from './fleet.ts';
+export { FakeCluster } from './fake-cluster.ts';
 export { measureGates, recordMeasurement } from './gate-results.ts';
 export { runControllers, runKubelet } from './kubernetes.ts';
 export type { OtherPart } from './other-part.ts';
 export { countFailures, observeProbe, type ReadinessProbe } from './readiness-probe.ts';
-export { aRestartingFleet, createRestartingFleet } from './replaced-pods.ts';
+export { aRestartingCluster, createRestartingCluster } from './replaced-pods.ts';
 export {
-  aFleet,
+  aCluster,
   apply,
   askedPods,
   change,
