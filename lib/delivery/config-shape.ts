@@ -37,7 +37,7 @@ export type ConfigShape = {
   readonly profileAnnotation: string;
   /** Why no sidecar can run in these pods, or null. */
   readonly sidecarObstacle: DeliveryReason | null;
-  /** The spec exceeds the limit of lib/workloads/pod-size.ts. `uses` then only names the sources. */
+  /** The spec exceeds the limit of pod-size.ts. `uses` then only names the sources. */
   readonly isTooLarge?: true;
 };
 

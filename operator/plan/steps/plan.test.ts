@@ -1,6 +1,6 @@
 /**
  * Property tests of the planner: rules that must hold for any policy and any sequence of events.
- * They use the in-memory fleet of test/node-only/fake-cluster, and answer for its sidecars. A pod is
+ * They use test/node-only/fake-cluster, and answer for its sidecars. A pod is
  * *asked* from the time it gets an assignment until it applies or refuses it.
  */
 
