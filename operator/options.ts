@@ -164,12 +164,7 @@ export type Options = Omit<FlagValues<typeof FLAGS>, keyof Rights> & {
 
 /** Returns the options, or the text to print in place of a start. */
 export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv): Options | Usage {
-  const parsed = parseFlags(
-    'fleet-reload',
-    'Coordinates config reloads over a whole fleet',
-    FLAGS,
-    args,
-  );
+  const parsed = parseFlags('fleet-reload', 'Rolls out config changes in waves', FLAGS, args);
   if (isUsage(parsed)) return parsed;
   const { namespaces, excludedNamespaces, usesSecrets, role, externalRole, ...flags } = parsed;
   const options: Options = Object.freeze({

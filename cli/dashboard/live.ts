@@ -205,7 +205,7 @@ function listDueLogs({ policy, pods }: PolicyPods, cache: ReadonlyMap<string, Ca
 
 /**
  * Caches which revision each pod runs. The CLI learns that from the sidecar's log, at the cost of
- * one request per pod, so a large fleet is refreshed in batches.
+ * one request per pod, so a large workload is refreshed in batches.
  */
 function createReportCache(kube: Kube) {
   let cache = new Map<string, CachedReport>();

@@ -168,7 +168,7 @@ function undoButton(
   };
   return {
     args: ['undo', policy.metadata.name, ...(previous === null ? [] : ['--to', previous])],
-    effect: `The fleet goes back from ${stable} to ${previous}. The current content of the sources is skipped until it changes.`,
+    effect: `The pods go back from ${stable} to ${previous}. The current content of the sources is skipped until it changes.`,
     whyUnavailable: whyNoUndo(),
     target: { ...target, revision: previous ?? '' },
   };

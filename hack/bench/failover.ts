@@ -43,17 +43,17 @@ export async function failoverBench(cluster: BenchCluster): Promise<Findings> {
     reloadMs: 700,
     source: 'ConfigMap',
   });
-  const hotReloadFleet = await createTestApp('bench-failover-hot', kind, cluster, operator);
-  const hotReloads = await runRounds((version) => measureHotReload(hotReloadFleet, `v${version}`));
-  await cluster.kube.remove(`/api/v1/namespaces/${hotReloadFleet.namespace}`);
+  const hotReloadApp = await createTestApp('bench-failover-hot', kind, cluster, operator);
+  const hotReloads = await runRounds((version) => measureHotReload(hotReloadApp, `v${version}`));
+  await cluster.kube.remove(`/api/v1/namespaces/${hotReloadApp.namespace}`);
   const waves = [{ upTo: '100%', bake: '0s' }];
-  const restartFleet = await createStartingWorkload(
+  const restartApp = await createStartingWorkload(
     'bench-failover-new',
     { replicas: PODS, policy: { waves } },
     cluster,
   );
-  cluster.after(restartFleet.close);
-  const restarts = await runRounds((version) => measureRestart(restartFleet, operator, version));
+  cluster.after(restartApp.close);
+  const restarts = await runRounds((version) => measureRestart(restartApp, operator, version));
 
   const description = `\`kill -9\` of its process when ${PODS_BEFORE_KILL} of ${PODS} pods have had their turn, ${ROUNDS} rounds. Seconds until another replica leads, and until the next pod is told, or the next pod is replaced.`;
   const columns = [

@@ -17,7 +17,7 @@ const SIZES = (process.env.LINK_SIZES ?? '10000').split(' ').map(Number);
 const ROUNDS = Number(process.env.ROUNDS ?? 9);
 /**
  * A checkout of an earlier commit, with its node_modules. Its operator runs beside ours, with a
- * fleet of the same size.
+ * workload of the same size.
  */
 const BASELINE = process.env.BASELINE;
 const IDLE_MS = 30_000;
@@ -31,7 +31,7 @@ const STARVED = { runMs: 20, stopMs: 180, forMs: CUT_OFF_MS + 30_000 };
 /** The target of the counts that fail the run. */
 const NONE = '0';
 
-type Fleet = Awaited<ReturnType<typeof connectFleet>>;
+type Workload = Awaited<ReturnType<typeof connectWorkload>>;
 type Restarted = Awaited<ReturnType<typeof measureRestart>>;
 type Rested = Awaited<ReturnType<typeof measureRest>>;
 type Edit = Awaited<ReturnType<typeof measureEdit>>;
@@ -47,12 +47,12 @@ export async function linkBench(): Promise<Findings> {
   const starved = new Map<string, readonly Figure[]>();
   try {
     for (const size of SIZES) {
-      await using earlier = BASELINE ? await connectFleet(cluster.kube, size, BASELINE) : null;
-      await using fleet = await connectFleet(cluster.kube, size);
-      const [ours = [], theirs] = await measureInTurns(earlier ? [fleet, earlier] : [fleet]);
+      await using earlier = BASELINE ? await connectWorkload(cluster.kube, size, BASELINE) : null;
+      await using workload = await connectWorkload(cluster.kube, size);
+      const [ours = [], theirs] = await measureInTurns(earlier ? [workload, earlier] : [workload]);
       if (theirs) baseline.set(`${size}, baseline`, theirs);
       measured.set(`${size} sidecars`, ours);
-      starved.set(`${size} sidecars`, await starveRestart(fleet));
+      starved.set(`${size} sidecars`, await starveRestart(workload));
     }
   } finally {
     await cluster.close();
@@ -81,7 +81,7 @@ export async function linkBench(): Promise<Findings> {
  * Creates a policy with that many pods, starts an operator, and waits until all sidecars have their
  * first files.
  */
-async function connectFleet(kube: Kube, size: number, checkout = '.') {
+async function connectWorkload(kube: Kube, size: number, checkout = '.') {
   const namespace = `${checkout === '.' ? 'link' : 'baseline'}-${size}`;
   const options = { checkout, ...(BASELINE && { namespace }) };
   const sources = `/api/v1/namespaces/${namespace}/configmaps`;
@@ -134,12 +134,14 @@ async function connectFleet(kube: Kube, size: number, checkout = '.') {
 }
 
 /**
- * Returns the figures of each fleet. The fleets take turns, because a shared machine changes its
- * speed within minutes.
+ * Returns the figures of each workload. The workloads take turns, because a shared machine changes
+ * its speed within minutes.
  */
-async function measureInTurns(fleets: readonly Fleet[]): Promise<readonly (readonly Figure[])[]> {
+async function measureInTurns(
+  workloads: readonly Workload[],
+): Promise<readonly (readonly Figure[])[]> {
   const restarted = [];
-  for (const fleet of fleets) restarted.push(await measureRestart(fleet));
+  for (const workload of workloads) restarted.push(await measureRestart(workload));
   const rested = await Promise.all(restarted.map(measureRest));
   // One garbage collection at rest would make all edits of that operator look cheaper.
   const restingShare = Math.min(...rested.map((run) => run.restingShare));
@@ -152,14 +154,14 @@ async function measureInTurns(fleets: readonly Fleet[]): Promise<readonly (reado
   return runs.map(({ run, edits }) => figuresOf(run, edits));
 }
 
-async function measureRestart(fleet: Fleet) {
-  const pid = await fleet.restart();
+async function measureRestart(workload: Workload) {
+  const pid = await workload.restart();
   const readyAt = performance.now();
-  await fleet.untilBack();
+  await workload.untilBack();
   const reconnectMs = performance.now() - readyAt;
   await untilIdle(pid);
-  const [restartCpuMs, { fired, unstaged }] = [cpuMsOf(pid), await fleet.crowd.count()];
-  return { fleet, pid, reconnectMs, restartCpuMs, fired, unstaged };
+  const [restartCpuMs, { fired, unstaged }] = [cpuMsOf(pid), await workload.crowd.count()];
+  return { workload, pid, reconnectMs, restartCpuMs, fired, unstaged };
 }
 
 async function measureRest(run: Restarted) {
@@ -170,13 +172,14 @@ async function measureRest(run: Restarted) {
 }
 
 function figuresOf(run: Rested, edits: readonly Edit[]): readonly Figure[] {
-  const { fleet, pid, connectedMb, restingShare, reconnectMs, restartCpuMs, fired, unstaged } = run;
+  const { workload, pid, connectedMb, restingShare, reconnectMs, restartCpuMs, fired, unstaged } =
+    run;
   return [
     // Each row has a label, a target, and the measured value.
     [
       'memory for each sidecar, KB',
       '60',
-      ((connectedMb - fleet.unconnectedMb) * 1000) / fleet.size,
+      ((connectedMb - workload.unconnectedMb) * 1000) / workload.size,
     ],
     ['RSS, MB', '', connectedMb],
     ['highest RSS, MB', '', memoryOf(pid).peakMb],
@@ -202,7 +205,7 @@ function figuresOf(run: Rested, edits: readonly Edit[]): readonly Figure[] {
  * `ms`: from the first assignment to the last ack. `cpuMs`: from the edit until the operator is
  * idle, less its use at rest.
  */
-async function measureEdit({ fleet: { crowd, size, edit }, pid, restingShare }: Rested) {
+async function measureEdit({ workload: { crowd, size, edit }, pid, restingShare }: Rested) {
   crowd.resetCounts();
   const [from, cpuBefore] = [performance.now(), cpuMsOf(pid)];
   await edit();
@@ -224,7 +227,7 @@ async function starveRestart({
   size,
   restart,
   untilBack,
-}: Fleet): Promise<readonly Figure[]> {
+}: Workload): Promise<readonly Figure[]> {
   const pid = await restart();
   const until = performance.now() + STARVED.forMs;
   while (performance.now() < until) {

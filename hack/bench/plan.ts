@@ -1,6 +1,7 @@
 /**
- * Benchmarks the planner without a cluster. A simulated fleet goes through a rollout, the planner's
- * input is saved at each "moment" of interest, and `plan` is timed on each of these inputs.
+ * Benchmarks the planner without a cluster. A simulated workload goes through a rollout, the
+ * planner's input is saved at each "moment" of interest, and `plan` is timed on each of these
+ * inputs.
  */
 
 import { sayReasons } from '../../lib/model/reasons.ts';
@@ -64,7 +65,7 @@ function measurePlan(situation: Situation): readonly number[] {
  */
 function moments(): ReadonlyMap<string, Situation> {
   const found = new Map<string, Situation>();
-  const fake = createTestApp('100%');
+  const fake = createWorkload('100%');
   const recordMoment = (name: string) => found.set(name, fake.situation());
   recordMoment('at rest');
 
@@ -100,18 +101,18 @@ function moments(): ReadonlyMap<string, Situation> {
   fake.reconcile();
   recordMoment('way back: asked');
 
-  const limitedFleet = createTestApp('25%');
-  limitedFleet.source = { kind: 'present', revision: 'r2' };
-  limitedFleet.reconcile();
-  limitedFleet.reconcile();
-  answerAll(limitedFleet, apply);
-  advanceToNextWave(limitedFleet);
-  limitedFleet.reconcile();
-  return found.set('wave 2: 2,500 asked, at maxUnavailable', limitedFleet.situation());
+  const limited = createWorkload('25%');
+  limited.source = { kind: 'present', revision: 'r2' };
+  limited.reconcile();
+  limited.reconcile();
+  answerAll(limited, apply);
+  advanceToNextWave(limited);
+  limited.reconcile();
+  return found.set('wave 2: 2,500 asked, at maxUnavailable', limited.situation());
 }
 
 /** The pods run r1, which is stable. Names and uids are as long as real ones. */
-function createTestApp(maxUnavailable: '25%' | '100%'): FakeCluster {
+function createWorkload(maxUnavailable: '25%' | '100%'): FakeCluster {
   const fake = aCluster(0, aPolicy({ maxUnavailable }));
   fake.reconcile();
   for (let i = 0; i < PODS; i++) {

@@ -43,7 +43,7 @@ export async function releasesBench(): Promise<Findings> {
   try {
     await installOperator(cluster, USUAL_LEASE);
     const policy = { waves: [{ upTo: '100%', bake: '0s' }] };
-    // Both fleets and their surge have to fit on a node with two cores.
+    // Both workloads and their surge have to fit on a node with two cores.
     const shape = {
       values: { replicas: PODS, cpu: '20m' },
       spec: { strategy: { type: 'RollingUpdate' } },

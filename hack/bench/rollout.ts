@@ -21,7 +21,7 @@ const ROUNDS = Number(process.env.ROUNDS ?? 3);
  */
 export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
   await installOperator(cluster, USUAL_LEASE);
-  const createFleet = async (namespace: string, handle: object) => {
+  const createWorkload = async (namespace: string, handle: object) => {
     const policy = { handle, waves: [{ upTo: '100%', bake: '0s' }] };
     // `filesAlone`: the app takes no environment variables from its config, so it can hot reload.
     const testApp = await createStartingWorkload(
@@ -32,10 +32,10 @@ export async function rolloutBench(cluster: BenchCluster): Promise<Findings> {
     cluster.after(testApp.close);
     return testApp;
   };
-  const reloading = await createFleet('bench-hot-reload', {
+  const reloading = await createWorkload('bench-hot-reload', {
     http: { port: 8080, path: '/', method: 'GET' },
   });
-  const restarting = await createFleet('bench-restart', { restart: { timeout: '5m' } });
+  const restarting = await createWorkload('bench-restart', { restart: { timeout: '5m' } });
   const seconds = {
     'hot reload': [] as number[],
     restart: [] as number[],

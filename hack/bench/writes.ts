@@ -1,6 +1,6 @@
 /**
  * Checks that the operator's API writes grow with the number of waves, and not with the number of
- * pods. Fleets of several sizes each get good edits, and edits that their sidecars refuse.
+ * pods. Workloads of several sizes each get good edits, and edits that their sidecars refuse.
  */
 
 import type { Reload } from '../../crds/reload.ts';
@@ -36,15 +36,15 @@ type EditKind = 'good' | 'refused';
 export async function writesBench(cluster: BenchCluster): Promise<Findings> {
   const operator = await startOperator(cluster.kube);
   cluster.after(operator.stop);
-  const fleets = [];
-  for (const size of SIZES) fleets.push(await createFleet(size, operator.link, cluster));
+  const workloads = [];
+  for (const size of SIZES) workloads.push(await createWorkload(size, operator.link, cluster));
   const rollouts = [];
   for (let round = 1; round <= ROUNDS; round++)
     for (const kind of ['good', 'refused'] as const) {
       const before = operatorsWrites().length;
-      // All fleets roll out at the same time. Each fleet has its own namespace, which identifies
-      // its writes in the log.
-      const ended = await Promise.all(fleets.map((rollOut) => rollOut(kind, round)));
+      // All workloads roll out at the same time. Each workload has its own namespace, which
+      // identifies its writes in the log.
+      const ended = await Promise.all(workloads.map((rollOut) => rollOut(kind, round)));
       await waitUntilNoWrites();
       const writes = operatorsWrites().slice(before);
       for (const { namespace, pods, waves, countSourceEvents } of ended) {
@@ -115,7 +115,7 @@ async function waitUntilNoWrites(): Promise<void> {
  * Returns a function that makes an edit, and waits for the end of its rollout. That function throws
  * if the outcome is unexpected.
  */
-async function createFleet(pods: number, link: string, cluster: BenchCluster) {
+async function createWorkload(pods: number, link: string, cluster: BenchCluster) {
   const namespace = `writes-${pods}`;
   const { status, edit } = await makeTenant(cluster, namespace, WAVES);
   const reloads = await cluster.follow<Reload>(reloadsAt(namespace));

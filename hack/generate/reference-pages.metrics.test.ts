@@ -7,7 +7,7 @@ test('docs/reference/metrics.md has what the operator registers: else run `make 
   assert.equal(readFileSync(METRICS_PAGE, 'utf8'), metricsPage());
 });
 
-test('no metric has a label that grows with the fleet', () => {
+test('no metric has a label that grows with the number of pods', () => {
   for (const { name, labelNames } of listMetrics())
     for (const label of labelNames)
       assert.ok(

@@ -1,6 +1,6 @@
 #!/bin/bash
 ## Test the dashboard in Chromium
-# dashboard.sh: the page of `kubectl reload dashboard` in Chromium: on made-up fleets, then on a cluster of its own (KEEP=1 keeps it).
+# dashboard.sh: the page of `kubectl reload dashboard` in Chromium: on made-up policies, then on a cluster of its own (KEEP=1 keeps it).
 . "$(dirname "$0")/../make/lib.sh"
 needs cluster
 alone dashboard

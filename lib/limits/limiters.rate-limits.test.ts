@@ -54,7 +54,7 @@ test('a flood from all pods of a namespace does not affect other namespaces', ()
   assert.equal(mayDial(pod(1, 'bank')), true);
 });
 
-test('a fleet of 20,000 may say hello, ask for files and answer at once', () => {
+test('20,000 sidecars may say hello, ask for files and answer at once', () => {
   const { countFrame } = createAllowance(turnedClock());
   for (let n = 0; n < 20_000; n++)
     for (const bytes of [1_000, 600, 1_200]) assert.equal(countFrame(pod(n), bytes), null);

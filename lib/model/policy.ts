@@ -86,7 +86,7 @@ export type Wave = {
 /**
  * From this size on, `minBake` does not apply: a late fault costs most, and the wait matters least.
  */
-export const LARGE_FLEET_PODS = 20;
+export const MANY_PODS = 20;
 
 /** A number of pods, or a percentage of all pods. */
 export type Share = number | `${number}%`;

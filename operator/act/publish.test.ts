@@ -177,7 +177,7 @@ function observedWith(
     sources: [{ configMap: { name: 'web' } }],
     handle: { timeout: '20s', signal: { signal: 'SIGHUP', process: 'nginx', container } },
   };
-  const fleet = pods.map(({ uid, containers }) => ({
+  const allPods = pods.map(({ uid, containers }) => ({
     uid,
     managed: true,
     link: { kind: 'connected' },
@@ -189,7 +189,7 @@ function observedWith(
     pods: new Map(pods.map((it) => [it.uid, it])),
     addresses: new Map(pods.map(({ uid }) => [uid, uid])),
     contents,
-    situation: { pods: fleet },
+    situation: { pods: allPods },
   } as unknown as Observed;
 }
 

@@ -43,7 +43,7 @@ export type AcceptOptions = {
 };
 
 const SHORT_BACKLOG =
-  "this node's kernel refuses SO_REUSEPORT. If thousands of sidecars dial at once, some may pass an edit on without waves. For such a fleet, run the operator on another node";
+  "this node's kernel refuses SO_REUSEPORT. If thousands of sidecars dial at once, some may pass an edit on without waves. With that many sidecars, run the operator on another node";
 
 /**
  * Listens for sidecars over TLS, and upgrades authenticated requests to WebSockets. Every other

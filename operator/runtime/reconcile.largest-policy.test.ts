@@ -175,14 +175,14 @@ test('a PodDisruptionBudget with an oversized selector covers all pods and allow
 });
 
 test('10,000 PodDisruptionBudgets over 1,000 pods collapse into one that allows no disruption', () => {
-  const fleet = many(1_000, (i) => stripPod({ metadata: { ...metadata, uid: `${i}` } }));
+  const allPods = many(1_000, (i) => stripPod({ metadata: { ...metadata, uid: `${i}` } }));
   const budgets = many(10_000, (i) => ({
     name: `b${i}`,
     namespace: 'shop',
     selector: {},
     left: 1,
   }));
-  const [only, ...more] = budgetsOver(fleet, budgets);
+  const [only, ...more] = budgetsOver(allPods, budgets);
   assert.deepEqual([only?.left, only?.uids.size, more.length], [0, 1_000, 0]);
 });
 

@@ -310,7 +310,7 @@ test('a policy is held, with a valid status, if its pods refer to more than 64 s
 
 test('discovery is skipped and reported if pods have a quarter of a million references', async () => {
   const spec = { targets: { selector: { matchLabels: { app: 'web' } } } };
-  const pods = aFleet(1_000, 1).map((pod, i) => ({
+  const pods = manyPods(1_000, 1).map((pod, i) => ({
     ...pod,
     refersTo: Array.from({ length: 256 }, (_, n) => `ConfigMap/a${i}-${n}`),
   }));
@@ -333,7 +333,7 @@ for (const [what, more] of [
   ['leaves', { mode: 'Leave' }],
 ] as const)
   test(`a policy that ${what} with 1,000 workloads does not look at all pods for each workload`, async () => {
-    const pods = aFleet(1_000, 1_000);
+    const pods = manyPods(1_000, 1_000);
     const steps = await countSteps(async () => {
       const policy = ReloadPolicy.parse({
         ...REVERTED,
@@ -369,7 +369,7 @@ for (const [what, more] of [
   });
 
 /** Ready pods spread over `workloads` StatefulSets. Each has a slot, so the policy manages it. */
-function aFleet(pods: number, workloads: number): readonly Pod[] {
+function manyPods(pods: number, workloads: number): readonly Pod[] {
   return Array.from({ length: pods }, (_, i) => {
     const labels = { app: 'web' };
     const pod = stripPod({

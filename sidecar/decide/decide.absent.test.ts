@@ -1,6 +1,6 @@
 /**
- * `fleet` is one simulated pod that starts on r1: see ../testing/fleet-of-one.ts. `assigned('r2',
- * '2.1')` assigns revision r2 as attempt 2.1, and `fleet.fires` lists the app's reloads.
+ * `pod` is one simulated pod that starts on r1: see ../testing/fake-pod.ts. `assigned('r2',
+ * '2.1')` assigns revision r2 as attempt 2.1, and `pod.fires` lists the app's reloads.
  */
 
 import assert from 'node:assert/strict';
@@ -18,49 +18,43 @@ describe('an app that is not running', () => {
   };
 
   test('gets the new files for its next start if the operator knows that it is down', () => {
-    const fleet = aRunningPod();
-    fleet.post(assigned('r2', '2.r1', { appRuns: false }));
-    finishUntil(fleet, 'precheck');
-    fleet.finish(appAbsent);
-    fleet.settle();
-    assert.deepEqual(
-      [outcomes(fleet), fleet.inPlace(), fleet.fires],
-      [['r2 applied Booted'], 'r2', []],
-    );
+    const pod = aRunningPod();
+    pod.post(assigned('r2', '2.r1', { appRuns: false }));
+    finishUntil(pod, 'precheck');
+    pod.finish(appAbsent);
+    pod.settle();
+    assert.deepEqual([outcomes(pod), pod.inPlace(), pod.fires], [['r2 applied Booted'], 'r2', []]);
   });
 
   test('causes a refusal that changes no file if the operator expects it to be running', () => {
-    const fleet = aRunningPod();
-    fleet.post(assigned('r2', '2.1'));
-    finishUntil(fleet, 'precheck');
-    fleet.finish(appAbsent);
-    fleet.settle();
+    const pod = aRunningPod();
+    pod.post(assigned('r2', '2.1'));
+    finishUntil(pod, 'precheck');
+    pod.finish(appAbsent);
+    pod.settle();
     assert.deepEqual(
-      [outcomes(fleet), fleet.inPlace()],
+      [outcomes(pod), pod.inPlace()],
       [['r2 refused no process named app runs'], 'r1'],
     );
   });
 
   test('keeps the new files if the HTTP reload request finds it down', () => {
-    const fleet = aRunningPod();
-    fleet.post(assigned('r2', '2.r1', { appRuns: false }));
-    finishUntil(fleet, 'precheck');
-    fleet.finish({ kind: 'seen', before: null });
-    finishUntil(fleet, 'fire');
-    fleet.finish(appAbsent);
-    fleet.settle();
-    assert.deepEqual([outcomes(fleet), fleet.inPlace()], [['r2 applied Booted'], 'r2']);
+    const pod = aRunningPod();
+    pod.post(assigned('r2', '2.r1', { appRuns: false }));
+    finishUntil(pod, 'precheck');
+    pod.finish({ kind: 'seen', before: null });
+    finishUntil(pod, 'fire');
+    pod.finish(appAbsent);
+    pod.settle();
+    assert.deepEqual([outcomes(pod), pod.inPlace()], [['r2 applied Booted'], 'r2']);
   });
 
   test('gets no signal if it has started again, and the operator does not know that yet', () => {
-    const fleet = aRunningPod();
-    fleet.post(assigned('r2', '2.r1', { appRuns: false }));
-    fleet.settle();
-    assert.deepEqual(
-      [outcomes(fleet), fleet.fires],
-      [['r2 refused app 7 has only just started'], []],
-    );
-    assert.equal(fleet.journal().refused?.obstacle, 'Uncaught');
+    const pod = aRunningPod();
+    pod.post(assigned('r2', '2.r1', { appRuns: false }));
+    pod.settle();
+    assert.deepEqual([outcomes(pod), pod.fires], [['r2 refused app 7 has only just started'], []]);
+    assert.equal(pod.journal().refused?.obstacle, 'Uncaught');
   });
 });
 
@@ -74,59 +68,59 @@ describe('an app that exits on a reload', () => {
 
   /** The kubelet has not reported the exit, so each assignment says that the app runs. */
   function afterExit() {
-    const fleet = aRunningPod();
-    fleet.post(assigned('r2', '2.1'));
-    finishUntil(fleet, 'verify');
-    fleet.finish(exited);
-    finishUntil(fleet, 'precheck');
-    fleet.finish(absent);
-    return fleet;
+    const pod = aRunningPod();
+    pod.post(assigned('r2', '2.1'));
+    finishUntil(pod, 'verify');
+    pod.finish(exited);
+    finishUntil(pod, 'precheck');
+    pod.finish(absent);
+    return pod;
   }
 
-  function missApp(fleet: ReturnType<typeof afterExit>, revision: string, attempt: string) {
-    fleet.post(assigned(revision, attempt));
-    finishUntil(fleet, 'precheck');
-    fleet.finish(absent);
-    fleet.settle();
+  function missApp(pod: ReturnType<typeof afterExit>, revision: string, attempt: string) {
+    pod.post(assigned(revision, attempt));
+    finishUntil(pod, 'precheck');
+    pod.finish(absent);
+    pod.settle();
   }
 
   test('is reported as that, also by the retry that does not find it', () => {
-    const fleet = afterExit();
-    missApp(fleet, 'r2', '2.2');
-    assert.deepEqual([outcomes(fleet), fleet.inPlace()], [[refusal, refusal], 'r1']);
+    const pod = afterExit();
+    missApp(pod, 'r2', '2.2');
+    assert.deepEqual([outcomes(pod), pod.inPlace()], [[refusal, refusal], 'r1']);
   });
 
   test('is rolled back before the kubelet has restarted it', () => {
-    const fleet = afterExit();
-    missApp(fleet, 'r2', '2.2');
-    missApp(fleet, 'r1', '2.r1');
-    assert.equal(outcomes(fleet).at(-1), 'r1 applied Booted');
+    const pod = afterExit();
+    missApp(pod, 'r2', '2.2');
+    missApp(pod, 'r1', '2.r1');
+    assert.equal(outcomes(pod).at(-1), 'r1 applied Booted');
   });
 
   test('does not explain the refusal of another revision', () => {
-    const fleet = afterExit();
-    missApp(fleet, 'r3', '3.1');
-    assert.equal(outcomes(fleet).at(-1), 'r3 refused no process named app runs');
+    const pod = afterExit();
+    missApp(pod, 'r3', '3.1');
+    assert.equal(outcomes(pod).at(-1), 'r3 refused no process named app runs');
   });
 
   test('is not called rolled back if only its port is known to be closed', () => {
     const closed = failed('could not connect', { absent: true });
-    const fleet = aRunningPod();
+    const pod = aRunningPod();
     const failFire = (result: WorkResult) => {
-      finishUntil(fleet, 'fire');
-      fleet.finish(result);
+      finishUntil(pod, 'fire');
+      pod.finish(result);
     };
-    fleet.post(assigned('r2', '2.1'));
+    pod.post(assigned('r2', '2.1'));
     failFire(failed('POST /reload broke off', { appReached: true }));
     failFire(closed);
     for (const assign of [assigned('r2', '2.2'), assigned('r1', '2.r1')]) {
-      fleet.post(assign);
+      pod.post(assign);
       failFire(closed);
-      fleet.settle();
+      pod.settle();
     }
     const first =
       'r2 refused POST /reload broke off; then the app was down; the files are those of r1 again';
-    assert.deepEqual(outcomes(fleet), [
+    assert.deepEqual(outcomes(pod), [
       first,
       first,
       'r1 refused could not connect; the files are those of r1 again',

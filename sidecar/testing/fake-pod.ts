@@ -270,11 +270,11 @@ export function assigned(
 
 /** A pod whose app has started on `r1`. Its `acks` and `done` are empty. */
 export function aRunningPod(behaviour?: (content: string) => Behaviour, watches = false): FakePod {
-  const fleet = fakePod(behaviour, watches);
-  fleet.post(assigned('r1', '1.1', fleet.handle));
-  fleet.settle();
-  fleet.start();
-  fleet.acks.length = 0;
-  fleet.done.length = 0;
-  return fleet;
+  const pod = fakePod(behaviour, watches);
+  pod.post(assigned('r1', '1.1', pod.handle));
+  pod.settle();
+  pod.start();
+  pod.acks.length = 0;
+  pod.done.length = 0;
+  return pod;
 }

@@ -15,7 +15,7 @@ export async function readWebhookPaths(): Promise<readonly string[]> {
 }
 
 /** nginx pods that get their sidecar from the webhook. */
-export function injectedFleet(replicas: number): Kind {
+export function injectedKind(replicas: number): Kind {
   const waves = [
     { upTo: 1, bake: '2s' },
     { upTo: '100%', bake: '0s' },

@@ -7,7 +7,7 @@ import type { Kind } from './test-app.ts';
 import { PROBE_TIMEOUT_SECONDS } from './until.ts';
 
 /**
- * Builds a fleet from the manifests in examples/nginx, so that the tests also cover the example.
+ * Builds a test app from the manifests in examples/nginx, so that the tests also cover the example.
  * The caller sets the replicas, the waves and `maxUnavailable`.
  */
 export function nginxKind({

@@ -1,5 +1,5 @@
 /**
- * Steps and assertions for tests that disrupt a single rollout of an `appFleet`. A test calls
+ * Steps and assertions for tests that disrupt a single rollout of a test app. A test calls
  * `atRest` first, and passes the result to the other steps.
  */
 
@@ -132,7 +132,7 @@ const REFUSED =
   /GET 127\.0\.0\.1:8080\/version answered "v\d" for (6|[0-5](\.\d+)?)s, not "v\d"; back on [0-9a-f]{8}; kubectl logs \S/;
 
 /**
- * Asserts a rollback to v1 in a fleet of three apps that watch their files, after the canary
+ * Asserts a rollback to v1 in three pods that watch their files, after the canary
  * ignored the edit. The canary sees two file swaps: to the candidate, and back to stable.
  */
 export async function goesBack(testApp: TestApp, start: Start, canary: string): Promise<void> {

@@ -1,7 +1,7 @@
 import { parse, stringify } from 'yaml';
 import type { Kind } from './test-app.ts';
 
-/** The same fleet as a user would write it, without our sidecar and its volumes. */
+/** The same test app as a user would write it, without our sidecar and its volumes. */
 export function plainKind(kind: Kind): Kind {
   return {
     ...kind,

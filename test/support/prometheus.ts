@@ -2,7 +2,7 @@ import { SOME_CPU } from './containers.ts';
 import { kubectl } from './kubectl.ts';
 
 /**
- * Starts a Prometheus that scrapes the fleet every second, and returns its URL once it is ready.
+ * Starts a Prometheus that scrapes the test app every second, and returns its URL once it is ready.
  * Safe to call again. Debian's build lacks Kubernetes discovery, so it finds the pods by DNS, and
  * each pod adds its own `pod` label.
  */

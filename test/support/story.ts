@@ -17,7 +17,7 @@ import { createTestApp, type Kind, type TestApp } from './test-app.ts';
 
 /**
  * The fixtures of a story. `namespace` is only a name: the story creates the namespace itself,
- * usually with `createFleet`. It is deleted afterwards, along with any named `<namespace>-…`.
+ * usually with `createTestApp`. It is deleted afterwards, along with any named `<namespace>-…`.
  */
 export type Stage = {
   readonly namespace: string;
@@ -60,10 +60,10 @@ export function story(
 }
 
 /**
- * Stories that each begin with a new fleet of one kind.
+ * Stories that each begin with a new test app of one kind.
  *
- *     const story = storiesOf(nginxFleet({ replicas: 4, … }));
- *     story('a good edit reaches every pod', async (fleet) => { … });
+ *     const story = storiesOf(nginxKind({ replicas: 4, … }));
+ *     story('a good edit reaches every pod', async (testApp) => { … });
  */
 export function storiesOf(kind: Kind, options: StoryOptions = {}) {
   return (title: string, act: (testApp: TestApp, t: TestContext) => Promise<void>): void =>

@@ -1,5 +1,5 @@
 /**
- * A fleet is a test app with sidecars on the real cluster: its pods, its source and its policy.
+ * A test app is an app with sidecars on the real cluster: its pods, its source and its policy.
  * Tests use it to edit the source, wait for the rollout, and check which apps reloaded.
  */
 
@@ -20,7 +20,7 @@ export type TestApp = {
   readonly namespace: string;
   readonly cluster: Cluster;
   readonly operator: Operator;
-  /** How many pods the fleet began with. */
+  /** How many pods the test app began with. */
   readonly replicas: number;
   /** The policy's status. It is empty until the first reconcile. */
   readonly status: (policy?: string) => ReloadPolicyStatus;

@@ -18,8 +18,8 @@ const COUNTED_KINDS = [
   'tokenreviews',
 ];
 /**
- * For these kinds we compare resource versions, in the fleet's and the operator's namespace. This
- * also works for kinds that other controllers write.
+ * For these kinds we compare resource versions, in the test app's and the operator's namespace.
+ * This also works for kinds that other controllers write.
  */
 const VERSIONED_KINDS = [
   'events',

@@ -86,7 +86,7 @@ function drawPolicy(policy) {
   );
   const left = [
     pendingCard(policy),
-    h('section.card.fleet', { 'data-key': 'fleet' }, podMap(policy, state.pod)),
+    h('section.card.all-pods', { 'data-key': 'all-pods' }, podMap(policy, state.pod)),
     rollout && changesCard(policy, rollout),
   ];
   const right = [

@@ -70,7 +70,9 @@ async function measure(rounds: number, given: Given) {
             spec: {
               containers: containers(pod).map((name) => ({
                 name,
-                ...(name === 'fleet-reload' && { volumeMounts: [{ mountPath: '/fleet/state' }] }),
+                ...(name === 'fleet-reload' && {
+                  volumeMounts: [{ mountPath: '/workload/state' }],
+                }),
               })),
             },
           },
@@ -286,7 +288,7 @@ test('in a second try, errors that a new pod on stable has too are a warm-up, an
   );
 });
 
-test('at most ten pods are read, whatever the size of the fleet', async () => {
+test('at most ten pods are read, whatever the size of the workload', async () => {
   // At most five canaries and five pods on stable are read. The workloads app0 and app1 share that
   // limit, so each gets two pods per side.
   const pods = (side: string) => Array.from({ length: 900 }, (_, i) => `app${i % 2}-${side}${i}`);

@@ -179,8 +179,8 @@ const budget = (name: string, app: string, left: number) => ({
 });
 
 test('a budget lists the pods that it covers, and is dropped if it covers none', () => {
-  const fleet = [pod('a', 'web'), pod('b', 'web'), pod('c', 'db')];
-  assert.deepEqual(budgetsOver(fleet, [budget('web', 'web', 1), budget('other', 'api', 0)]), [
+  const allPods = [pod('a', 'web'), pod('b', 'web'), pod('c', 'db')];
+  assert.deepEqual(budgetsOver(allPods, [budget('web', 'web', 1), budget('other', 'api', 0)]), [
     { name: 'web', left: 1, uids: new Set(['a', 'b']) },
   ]);
 });

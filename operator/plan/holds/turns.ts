@@ -10,7 +10,7 @@
  * holds/pacing.ts turns the result into a hold.
  */
 
-import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
+import { MANY_PODS } from '../../../lib/model/policy.ts';
 import { isUnproved } from '../../../lib/model/reasons.ts';
 import type { Millis, Progress, Revision, Situation } from '../../../lib/model/situation.ts';
 
@@ -107,9 +107,9 @@ function stateInRollout({ progress, hasPods, countReaders }: OtherPolicy, now: M
   // With `onFailure: Pause`, a failed edit stays the candidate until a person decides.
   if (progress.failed !== null) return 'refused';
   const [firstWave] = progress.waves;
-  // Many small apps are a large fleet. After a short bake, they wait until the edit is stable
+  // Many small apps count as one large app. After a short bake, they wait until the edit is stable
   // there.
-  const isTooEarly = firstWave?.shortened !== undefined && countReaders() >= LARGE_FLEET_PODS;
+  const isTooEarly = firstWave?.shortened !== undefined && countReaders() >= MANY_PODS;
   if (firstWave?.passedAt != null && !isTooEarly) return 'passed';
 
   // Its pods get the edit only when they next start, which may take any time.

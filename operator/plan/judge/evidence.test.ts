@@ -1,8 +1,8 @@
 /**
  * How the planner tells a bad edit from the outage of a shared dependency when pods are unhealthy.
  *
- * The fleet is a simulated workload (test/node-only/fake-cluster). Setting `fleet.text` edits its
- * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * `fake` is a simulated workload (test/node-only/fake-cluster). Setting `fake.text` edits its
+ * ConfigMap, and `fake.with(text)` counts the pods on that content. `fake.runs(n, isDone)`
  * simulates up to n seconds, and returns whether `isDone` became true. The tests inject these
  * faults:
  * - `app.dependency = false` makes all pods unready.

@@ -5,7 +5,7 @@
  * For example, a bake of 120 s ends after 30 s. All pods are then watched for 30 + 90 s.
  */
 
-import { LARGE_FLEET_PODS } from '../../../lib/model/policy.ts';
+import { MANY_PODS } from '../../../lib/model/policy.ts';
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Gate, Millis, Policy, TargetPod, WaveRecord } from '../../../lib/model/situation.ts';
 import { startedPods } from '../pods/index.ts';
@@ -43,7 +43,7 @@ export function describeShortening(view: ActiveView): WaveRecord['shortened'] {
 export function withShortestBakes(waves: Policy['waves'], podCount: number) {
   let savedMs = 0;
   return waves.map(({ upTo, bakeMs, minBakeMs = bakeMs }) => {
-    const shortestMs = podCount < LARGE_FLEET_PODS ? Math.min(minBakeMs, bakeMs) : bakeMs;
+    const shortestMs = podCount < MANY_PODS ? Math.min(minBakeMs, bakeMs) : bakeMs;
     savedMs += bakeMs - shortestMs;
     return { upTo, bakeMs: upTo === '100%' ? shortestMs + savedMs : shortestMs };
   });
@@ -53,11 +53,11 @@ function needsWholeBake(view: ActiveView): boolean {
   // A StatefulSet or DaemonSet cannot create pods of its old spec, once the last one is gone.
   const losesOldSpec = openReleases(view).some((it) => !it.keepsOldTemplate && !it.isSameSpec);
   const wouldLateFaultStay = losesOldSpec || view.policy.onFailure === 'Pause';
-  return countFleet(view) >= LARGE_FLEET_PODS || hasFailedBefore(view) || wouldLateFaultStay;
+  return countAffectedPods(view) >= MANY_PODS || hasFailedBefore(view) || wouldLateFaultStay;
 }
 
 /** The replicas, without the extra pods of a rolling update. */
-function countFleet({ workloads, pods }: ActiveView): number {
+function countAffectedPods({ workloads, pods }: ActiveView): number {
   const wanted = new Map(workloads.map((it) => [it.name, it.wanted]));
   const others = startedPods(pods).filter(({ owner = '' }) => !wanted.get(owner));
   return wanted.values().reduce((sum, count) => sum + count, others.length);

@@ -1,8 +1,8 @@
 /**
  * `handle.restartOn`: some keys are reloaded, and others are read only as an app starts.
  *
- * The fleet is a simulated workload (test/node-only/fake-cluster). Setting `fleet.text` edits its
- * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * `fake` is a simulated workload (test/node-only/fake-cluster). Setting `fake.text` edits its
+ * ConfigMap, and `fake.with(text)` counts the pods on that content. `fake.runs(n, isDone)`
  * simulates up to n seconds, and returns whether `isDone` became true. In `good 1, port 80`, the
  * first part is reloadable, and the port is read only at startup.
  */

@@ -49,7 +49,7 @@ function withoutReplaced(view: View, assignments: readonly Assignment[]): readon
   const replacedForContent = view.situation.pods.filter((pod) => !reloadsInPlace(pod));
   const replacedForTemplate = replaceForReleases(view);
   const replaced = new Set([...replacedForContent, ...replacedForTemplate].map(({ uid }) => uid));
-  // A shortcut for large fleets. Only a pod that is replaced can be waiting for its first files.
+  // A shortcut for large workloads. Only a pod that is replaced can be waiting for its first files.
   if (replaced.size === 0) return assignments;
   const reloads = assignments.filter(({ uid }) => !replaced.has(uid));
   return [...reloads, ...assignFirstFiles(view)];
@@ -79,7 +79,7 @@ function answerDeadlines(
   { pods, policy, now }: View,
   assignments: readonly Assignment[],
 ): readonly (Millis | null)[] {
-  // A shortcut for large fleets, in which all pods usually run what they should.
+  // A shortcut for large workloads, in which all pods usually run what they should.
   const revision = assignments[0]?.revision;
   const isSettled = ({ asked, refused, running }: TargetPod) =>
     asked === null && refused === null && running?.revision === revision;

@@ -1,8 +1,8 @@
 /**
  * A pod becomes unhealthy in the middle of a rollout, for a reason of its own, and stays so.
  *
- * The fleet is a simulated workload (test/node-only/fake-cluster). Setting `fleet.text` edits its
- * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * `fake` is a simulated workload (test/node-only/fake-cluster). Setting `fake.text` edits its
+ * ConfigMap, and `fake.with(text)` counts the pods on that content. `fake.runs(n, isDone)`
  * simulates up to n seconds, and returns whether `isDone` became true. Pods in `app.stuck` are
  * unready, and so are all pods while `app.dependency` is false.
  */

@@ -1,9 +1,9 @@
 /**
  * With `mode: Leave`, a policy replaces its pinned pods with pods that read the live sources.
  *
- * The fleet is a simulated workload (test/node-only/fake-cluster). Setting `fleet.text` edits its
- * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
- * simulates up to n seconds, and returns whether `isDone` became true. `fleet.with('live')` counts
+ * `fake` is a simulated workload (test/node-only/fake-cluster). Setting `fake.text` edits its
+ * ConfigMap, and `fake.with(text)` counts the pods on that content. `fake.runs(n, isDone)`
+ * simulates up to n seconds, and returns whether `isDone` became true. `fake.with('live')` counts
  * the pods without a pin.
  */
 

@@ -2,8 +2,8 @@
  * A Ready pod within `minReadySeconds` is serving and has not failed, although it is not available
  * yet.
  *
- * The fleet is a simulated workload (test/node-only/fake-cluster). Setting `fleet.text` edits its
- * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
+ * `fake` is a simulated workload (test/node-only/fake-cluster). Setting `fake.text` edits its
+ * ConfigMap, and `fake.with(text)` counts the pods on that content. `fake.runs(n, isDone)`
  * simulates up to n seconds, and returns whether `isDone` became true.
  */
 

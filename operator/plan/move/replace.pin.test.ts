@@ -1,9 +1,9 @@
 /**
  * With `mode: Pin`, a policy replaces the pods that read the live sources with pinned pods.
  *
- * The fleet is a simulated workload (test/node-only/fake-cluster). Setting `fleet.text` edits its
- * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
- * simulates up to n seconds, and returns whether `isDone` became true. `fleet.with('live')` counts
+ * `fake` is a simulated workload (test/node-only/fake-cluster). Setting `fake.text` edits its
+ * ConfigMap, and `fake.with(text)` counts the pods on that content. `fake.runs(n, isDone)`
+ * simulates up to n seconds, and returns whether `isDone` became true. `fake.with('live')` counts
  * the pods without a pin.
  */
 
@@ -22,7 +22,7 @@ const waves = [
 ] as const;
 
 /** Four pods that predate their policy, which is set to pin them. */
-async function anOldFleet(): Promise<FakeCluster> {
+async function anOldWorkload(): Promise<FakeCluster> {
   const fake = await aRestartingCluster(0, 'good 1', 'Deployment', { waves });
   fake.cluster.webhook = 'unreachable';
   fake.workload = { ...fake.workload, wanted: 4 };
@@ -34,7 +34,7 @@ async function anOldFleet(): Promise<FakeCluster> {
 }
 
 test('pods that read the live objects are replaced in waves by pods on stable, and then the policy is Healthy again', async () => {
-  const fake = await anOldFleet();
+  const fake = await anOldWorkload();
   const pinnedPodCounts = new Set<number>();
   fake.check = () => {
     pinnedPodCounts.add(fake.with('good 1'));
@@ -52,7 +52,7 @@ test('pods that read the live objects are replaced in waves by pods on stable, a
 });
 
 test('if new pods get no pin, one pod at a time is retried with backoff until the webhook answers', async () => {
-  const fake = await anOldFleet();
+  const fake = await anOldWorkload();
   fake.cluster.webhook = 'unreachable';
   await fake.runs(2_000);
   const tries = fake.logEntries.filter(({ what }) => what.startsWith('detach')).map(({ at }) => at);
@@ -74,7 +74,7 @@ test('if new pods get no pin, one pod at a time is retried with backoff until th
 });
 
 test('no pod is pinned during a freeze, and the rollout of a later edit pins them all', async () => {
-  const fake = await anOldFleet();
+  const fake = await anOldWorkload();
   fake.freeze = 'the audit is on';
   await fake.runs(50);
   assert.deepEqual([fake.with('live'), fake.message.split(';')[0]], [4, 'the audit is on']);

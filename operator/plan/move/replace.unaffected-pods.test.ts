@@ -1,6 +1,6 @@
 /**
  * A pod that reads none of the edited sources takes no part in the rollout. It still counts for the
- * capacity of its workload. replace.broken-pods.test.ts explains the fleet.
+ * capacity of its workload. replace.broken-pods.test.ts explains `fake`.
  */
 
 import assert from 'node:assert/strict';

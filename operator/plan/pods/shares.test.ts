@@ -6,7 +6,7 @@ import { allowedFailures, allowedUnavailable, countReached } from './shares.ts';
 const cases: [
   rule: typeof countReached,
   share: Share,
-  fleet: number,
+  total: number,
   targetPods: number,
   why: string,
 ][] = [
@@ -22,7 +22,7 @@ const cases: [
   [allowedFailures, 2, 1, 2, 'an absolute number of failures is not capped'],
 ];
 
-for (const [rule, share, fleet, pods, why] of cases) {
-  test(`${rule.name} of ${share} in ${fleet} pods is ${pods}: ${why}`, () =>
-    assert.equal(rule(share, fleet), pods));
+for (const [rule, share, total, pods, why] of cases) {
+  test(`${rule.name} of ${share} in ${total} pods is ${pods}: ${why}`, () =>
+    assert.equal(rule(share, total), pods));
 }

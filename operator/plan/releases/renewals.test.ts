@@ -1,9 +1,9 @@
 /**
  * Tests the rollout of renewals: changes that a machine writes, such as a new password.
  *
- * The fleet is a simulated workload (test/node-only/fake-cluster). Setting `fleet.text` edits its
- * ConfigMap, and `fleet.with(text)` counts the pods on that content. `fleet.runs(n, isDone)`
- * simulates up to n seconds, and returns whether `isDone` became true. Setting `fleet.secret`
+ * `fake` is a simulated workload (test/node-only/fake-cluster). Setting `fake.text` edits its
+ * ConfigMap, and `fake.with(text)` counts the pods on that content. `fake.runs(n, isDone)`
+ * simulates up to n seconds, and returns whether `isDone` became true. Setting `fake.secret`
  * renews the Secret, and `app.fits` says with which config and Secret the app can run.
  */
 

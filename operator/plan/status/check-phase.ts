@@ -34,7 +34,7 @@ export type Summary = Pick<PublicStatus, 'phase' | 'findings' | 'message'> & {
   readonly reason: string;
 };
 
-/** This share of the pods must fail, so that one broken node does not degrade a large fleet. */
+/** This share of the pods must fail, so that one broken node does not degrade a large workload. */
 const FAILING_SHARE = 0.1;
 
 /** All that the checks of the phase read. `progress` is the result of this plan. */

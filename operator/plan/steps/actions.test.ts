@@ -1,6 +1,6 @@
 /**
  * Tests how the planner records the actions that people request, such as a pause or an approval.
- * `fleet.say` requests an action, or withdraws it if the value is null.
+ * `fake.say` requests an action, or withdraws it if the value is null.
  */
 
 import assert from 'node:assert/strict';
@@ -10,8 +10,8 @@ import { aCluster, aPolicy, type FakeCluster } from '../../../test/node-only/fak
 
 const NO_ACTIONS: Actions = { abort: null, pause: null, promote: null, approve: null };
 
-/** A fleet in rollout 1 of r2, after these actions were acknowledged. */
-function fleetWithActions(actions: Partial<Actions>): FakeCluster {
+/** A workload in rollout 1 of r2, after these actions were acknowledged. */
+function workloadWithActions(actions: Partial<Actions>): FakeCluster {
   const fake = aCluster(
     3,
     aPolicy({ waves: aPolicy().waves.map((wave, i) => ({ ...wave, approval: i > 0 })) }),
@@ -26,7 +26,7 @@ function fleetWithActions(actions: Partial<Actions>): FakeCluster {
 
 /** Whether a pause reason counts as the one that is already recorded in the status. */
 function isKnown(recorded: string, reason: string): boolean {
-  const fake = fleetWithActions({ pause: { by: 'alice', reason: reason } });
+  const fake = workloadWithActions({ pause: { by: 'alice', reason: reason } });
   assert.ok(fake.progress);
   fake.progress = {
     ...fake.progress,
@@ -50,14 +50,14 @@ test('a reason that was truncated in the status still matches its original, and 
 
 test('withdrawing a pause resets the progress deadline, but withdrawing an approval does not', () => {
   const progressedAtAfterWithdrawing = (actions: Partial<Actions>) => {
-    const fake = fleetWithActions(actions);
+    const fake = workloadWithActions(actions);
     fake.now += 1_000;
     fake.actions = NO_ACTIONS;
     const { progress } = fake.reconcile();
     assert.deepEqual(progress.actions, []);
     return progress.progressedAt;
   };
-  // The clock of the fleet starts at 1_000_000, and the pause is withdrawn 1 s later.
+  // The fake clock starts at 1_000_000, and the pause is withdrawn 1 s later.
   assert.equal(progressedAtAfterWithdrawing({ pause: { by: 'alice', reason: null } }), 1_001_000);
   assert.equal(
     progressedAtAfterWithdrawing({ approve: { by: 'alice', reason: null, wave: 2 } }),
@@ -66,7 +66,7 @@ test('withdrawing a pause resets the progress deadline, but withdrawing an appro
 });
 
 test('a refused approval leaves the accepted one in force, until approvals are withdrawn', () => {
-  const fake = fleetWithActions({ approve: { by: 'alice', reason: null, wave: 2 } });
+  const fake = workloadWithActions({ approve: { by: 'alice', reason: null, wave: 2 } });
   const recorded = () =>
     fake.reconcile().progress.actions.map(({ by, refused }) => [by, refused === null]);
   for (const by of ['bob', 'carol', 'carol']) {

@@ -12,12 +12,12 @@ for (const [live, stable] of [
   ['refused', 'r1'],
 ] as const)
   test(`with silent sidecars and a ${live} edit r2, stable is ${stable}`, () => {
-    const situation = observeSilentFleet('r2');
+    const situation = observeSilentPods('r2');
     const progress = { ...(situation.progress ?? assert.fail()), live };
     assert.equal(plan({ ...situation, progress }).progress.stable, stable);
   });
 
-function observeSilentFleet(revision: string) {
+function observeSilentPods(revision: string) {
   const fake = aCluster(3);
   fake.isGenerated = true;
   fake.source = { kind: 'present', revision: 'r1' };
@@ -35,7 +35,7 @@ for (const [writtenBeforeMs, stable, what] of [
   [5_000, 'r3', 'has only edits that the last leader never saw'],
 ] as const)
   test(`with silent sidecars, stable is ${stable} if r3 ${what}`, () => {
-    const situation = observeSilentFleet('r3');
+    const situation = observeSilentPods('r3');
     const seenEdit = { revision: 'r2', at: situation.now - 200_000 };
     const progress = { ...(situation.progress ?? assert.fail()), seenEdit };
     const oldestEditAt = situation.now - writtenBeforeMs;

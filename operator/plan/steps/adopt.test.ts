@@ -3,8 +3,8 @@
  * tests check whether the release's config is then *adopted*: made stable without finishing its
  * waves.
  *
- * Setting `fleet.text` edits the simulated ConfigMap, and `fleet.release` sets a new pod template.
- * `fleet.runs(n, isDone)` simulates up to n seconds, and returns whether `isDone` became true.
+ * Setting `fake.text` edits the simulated ConfigMap, and `fake.release` sets a new pod template.
+ * `fake.runs(n, isDone)` simulates up to n seconds, and returns whether `isDone` became true.
  */
 
 import assert from 'node:assert/strict';

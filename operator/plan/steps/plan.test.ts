@@ -47,7 +47,7 @@ const policy: fc.Arbitrary<Policy> = fc
     }),
   );
 
-/** An event for one pod or for the whole fleet. Events are valid in any order. */
+/** An event for one pod or for all pods. Events are valid in any order. */
 const event = fc.record({
   verb: fc.constantFrom(
     'pass',
@@ -65,9 +65,9 @@ const event = fc.record({
   ),
   n: fc.integer({ min: 1, max: 8 }),
 });
-type FleetEvent = typeof event extends fc.Arbitrary<infer T> ? T : never;
+type PodEvent = typeof event extends fc.Arbitrary<infer T> ? T : never;
 
-/** The situation of a fleet after a random sequence of events. */
+/** The situation of a workload after a random sequence of events. */
 const situation: fc.Arbitrary<Situation> = fc
   .tuple(policy, fc.integer({ min: 0, max: 8 }), fc.array(event, { maxLength: 40 }))
   .map(([given, size, events]) => {
@@ -208,7 +208,7 @@ function runUntilSettled(
   return touched;
 }
 
-function applyEvent(fake: FakeCluster, { verb, n }: FleetEvent): void {
+function applyEvent(fake: FakeCluster, { verb, n }: PodEvent): void {
   const name = `pod-${n}`;
   const pod = askedPods(fake).find((it) => it.name === name);
   switch (verb) {

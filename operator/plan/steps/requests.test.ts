@@ -1,6 +1,6 @@
 /**
  * Tests how the planner answers a ReloadRequest for an undo, which has the kind `goTo`. The field
- * `reload` is the request's name. A request stays in `fleet.requests` until its answer is written.
+ * `reload` is the request's name. A request stays in `fake.requests` until its answer is written.
  */
 
 import assert from 'node:assert/strict';
@@ -20,7 +20,7 @@ const GO_TO_R0: RevisionRequest = {
 };
 
 /** A user request has started rollout 1 from r1 to r0, but its answer has not been written yet. */
-function fleetWithUnwrittenAnswer(): FakeCluster {
+function workloadWithUnwrittenAnswer(): FakeCluster {
   const fake = aCluster(3);
   fake.reconcile();
   fake.requests = [GO_TO_R0];
@@ -36,7 +36,7 @@ function fleetWithUnwrittenAnswer(): FakeCluster {
 }
 
 test('an edit waits until the answer to an accepted request has been written', () => {
-  const fake = fleetWithUnwrittenAnswer();
+  const fake = workloadWithUnwrittenAnswer();
   fake.source = { kind: 'present', revision: 'r3' };
   const { progress, answer } = fake.reconcile();
   assert.deepEqual([progress.rollout, progress.candidate, answer?.reload], [1, 'r0', 'web-undo']);
@@ -45,7 +45,7 @@ test('an edit waits until the answer to an accepted request has been written', (
 });
 
 test('a rollback does not wait for an unwritten answer, because it starts no new rollout', () => {
-  const fake = fleetWithUnwrittenAnswer();
+  const fake = workloadWithUnwrittenAnswer();
   assert.ok(fake.progress);
   fake.progress = {
     ...fake.progress,
@@ -59,7 +59,7 @@ test('a rollback does not wait for an unwritten answer, because it starts no new
 });
 
 test('a refused request does not block an edit, even if its answer cannot be written', () => {
-  const fake = fleetWithUnwrittenAnswer();
+  const fake = workloadWithUnwrittenAnswer();
   fake.requests = [{ ...GO_TO_R0, reload: 'web-undo-again', missing: 'r0 is gone' }];
   fake.source = { kind: 'present', revision: 'r3' };
   const { progress, answer } = fake.reconcile();
@@ -89,7 +89,7 @@ for (const [reason, refused] of [
   });
 
 test('an undo is remembered, and an edit that still has the undone change does not end it', () => {
-  const fake = fleetWithUnwrittenAnswer();
+  const fake = workloadWithUnwrittenAnswer();
   fake.requests = [];
   assert.deepEqual(fake.progress?.takenBack, [{ revision: 'r1', base: 'r0' }]);
   fake.source = { kind: 'present', revision: 'r3' };

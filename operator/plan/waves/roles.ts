@@ -30,7 +30,7 @@ export function selectParticipants(facts: Facts, releases: readonly Release[]) {
   const { rollout, situation, replacesPods, workloads, now } = facts;
   const hasUnhealthyPods = isActive(rollout) && rollout.unhealthy.length > 0;
   // Where pods reload, only a release or a pod that failed before the rollout needs roles. Skipping
-  // them saves time in large fleets. Lost pods need none there: `startedPods` leaves them out.
+  // them saves time in large workloads. Lost pods need none there: `startedPods` leaves them out.
   const needsRoles = replacesPods || releases.length > 0 || hasUnhealthyPods;
   const pods = needsRoles ? assignRoles(facts, releases) : situation.pods;
   const open = releases.filter(({ stage }) => stage === 'open');

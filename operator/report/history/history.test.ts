@@ -103,12 +103,12 @@ test('due notifications are recorded in the write that closes the record', async
 
 test('a record lists the pods that had the revision before a rollback', async () => {
   const on = (name: string, revision: string) => ({ name, running: { revision }, refused: null });
-  const fleet = [
+  const allPods = [
     on('web-b', 'r2'),
     on('web-c', 'r1'),
     { ...on('web-a', 'r1'), refused: { revision: 'r2' } },
   ];
-  const situation = { pods: fleet } as never;
+  const situation = { pods: allPods } as never;
   const failed: Progress = {
     ...rolling,
     candidate: null,
@@ -257,7 +257,7 @@ test('accepted and refused actions stay on the record until they are withdrawn',
 
 test('a record counts pods that restarted on its revision', async () => {
   const shop = aShop([aReload('web-3')]);
-  const fleet = [['r2'], ['r2'], ['r1'], null].map((on) => ({
+  const allPods = [['r2'], ['r2'], ['r1'], null].map((on) => ({
     running: null,
     asked: null,
     refused: null,
@@ -266,7 +266,7 @@ test('a record counts pods that restarted on its revision', async () => {
   const ended = { ...rolling, candidate: null, outcome: 'Succeeded' as const };
   await shop.pass(policy, rolling, {
     progress: ended,
-    observed: { situation: { pods: fleet, progress: rolling } } as never,
+    observed: { situation: { pods: allPods, progress: rolling } } as never,
   });
   assert.equal(shop.reloads.get('web-3')?.status?.podCounts?.applied, 2);
 });
@@ -274,7 +274,7 @@ test('a record counts pods that restarted on its revision', async () => {
 test('a superseded record gets its final pod counts even if the status never had them', async () => {
   const shop = aShop([aReload('web-3')]);
   const early = { ...rolling, waves: [{ ...wave, pods: 0 }] };
-  const fleet = ['r2', 'r2', 'r1'].map((revision) => ({
+  const allPods = ['r2', 'r2', 'r1'].map((revision) => ({
     running: { revision },
     asked: null,
     refused: null,
@@ -282,7 +282,7 @@ test('a superseded record gets its final pod counts even if the status never had
   const next = { ...rolling, rollout: 4, candidate: 'r3' };
   await shop.pass(policy, early, {
     progress: next,
-    observed: { situation: { pods: fleet, progress: early } } as never,
+    observed: { situation: { pods: allPods, progress: early } } as never,
   });
   const { outcome, message, podCounts } = shop.reloads.get('web-3')?.status ?? {};
   assert.deepEqual(

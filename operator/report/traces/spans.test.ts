@@ -1,5 +1,5 @@
 /**
- * Tests the OpenTelemetry spans of a rollout. `trace(fleet, 60)` simulates 60 seconds with one
+ * Tests the OpenTelemetry spans of a rollout. `trace(fake, 60)` simulates 60 seconds with one
  * reconcile in each, and returns the spans.
  */
 
@@ -20,7 +20,7 @@ const refusing = (refusal: string) => ({
 });
 
 test('a rollout is one trace, with nested spans for waves and gates', () => {
-  const fake = editedFleet();
+  const fake = editedWorkload();
   const spans = trace(fake, 60);
   const wave = ['    AwaitingPods', '    Baking', '    gate smoke'];
   assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', ...wave, '  wave 2', ...wave]);
@@ -34,7 +34,7 @@ test('a rollout is one trace, with nested spans for waves and gates', () => {
 });
 
 test('a refusal marks the wave as an error, and the rollback has its own span', () => {
-  const fake = editedFleet();
+  const fake = editedWorkload();
   const spans = trace(fake, 60, refusing('unknown key "timeot"'));
   assert.deepEqual(tree(spans), ['rollout shop/web', '  wave 1', '    AwaitingPods', '  rollback']);
   assert.match(spans.find(({ name }) => name === 'wave 1')?.error ?? '', /unknown key "timeot"/);
@@ -42,7 +42,7 @@ test('a refusal marks the wave as an error, and the rollback has its own span', 
 });
 
 test('each stage of a wave, such as a freeze, has its own span', () => {
-  const fake = editedFleet();
+  const fake = editedWorkload();
   const spans = trace(fake, 60, {
     happen: (second) => void (fake.freeze = second > 2 && second < 22 ? 'incident 7' : null),
   });
@@ -54,14 +54,14 @@ test('each stage of a wave, such as a freeze, has its own span', () => {
   assert.match(String(hold?.fields['fleetreload.message']), /incident 7/);
 });
 
-test('a fleet at rest has no spans', () => {
-  const fake = editedFleet();
+test('a workload at rest has no spans', () => {
+  const fake = editedWorkload();
   trace(fake, 60);
   assert.deepEqual(trace(fake, 60), []);
 });
 
-/** A fleet on r1 whose sources have just changed to r2. */
-function editedFleet(): FakeCluster {
+/** A workload on r1 whose sources have just changed to r2. */
+function editedWorkload(): FakeCluster {
   const wave = { bakeMs: 1_000, approval: false, spread: null };
   const waves = [
     { ...wave, upTo: 1 },

@@ -50,7 +50,7 @@ export type Driver = {
     Partial<Situation>;
   /** Carries the plan out. Returns the assignments that were sent to a sidecar. */
   readonly act: (fake: FakeCluster, situation: Situation, plan: Plan) => readonly Assignment[];
-  /** All that happens in one second of `Fleet.runs`. */
+  /** All that happens in one second of `FakeCluster.runs`. */
   readonly playSecond: (fake: FakeCluster) => Promise<void> | void;
 };
 

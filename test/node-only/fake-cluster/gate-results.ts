@@ -1,5 +1,5 @@
 /**
- * Gives the in-memory fleet fake gate measurements, which the planner sees in the next reconcile.
+ * Gives the fake cluster its gate measurements, which the planner sees in the next reconcile.
  */
 
 import type { Gate, Measurement } from '../../../lib/model/situation.ts';

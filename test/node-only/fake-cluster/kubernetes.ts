@@ -1,5 +1,5 @@
 /**
- * A fake Kubernetes for the in-memory fleet: the workload's controller, our webhook and the
+ * The Kubernetes of the fake cluster: the workload's controller, our webhook and the
  * kubelet. It models only what the planner can observe. replaced-pods.ts runs it once in each
  * simulated second, and tests inject faults through `Cluster` and `App` in settings.ts.
  */

@@ -1,5 +1,5 @@
 /**
- * A readiness probe as the kubelet runs it. The in-memory fleet and the sidecar simulation use it.
+ * A readiness probe as the kubelet runs it. The fake cluster and the sidecar simulation use it.
  */
 
 import { SIDECAR_CONTAINER } from '../../../lib/workloads/pod-marks.ts';
@@ -35,7 +35,7 @@ export function observeProbe({
       initContainers: [
         {
           name: SIDECAR_CONTAINER,
-          volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
+          volumeMounts: [{ name: 'state', mountPath: '/fake cluster/state' }],
           restartPolicy: 'Always',
         },
       ],

@@ -1,5 +1,5 @@
 /**
- * The in-memory fleet's driver for pods that the operator replaces. It builds the planner's input
+ * The fake cluster's driver for pods that the operator replaces. It builds the planner's input
  * from the fake pods of kubernetes.ts with the operator's real code, and applies each plan to them.
  *
  * A pod's config is a text such as `good 1, port 80`. The first part is app.conf, and the optional
@@ -53,7 +53,7 @@ const RESTART_ON = { keys: ['listen.*'], variables: false, timeout: '1m' };
 /** How long sidecars take to report to a new leader. */
 const REPORT_MS = 15_000;
 
-/** Creates a fleet that has no pods yet. */
+/** Creates a fake cluster that has no pods yet. */
 export function createRestartingCluster(
   replicas: number,
   text = 'good 1',
@@ -66,7 +66,7 @@ export function createRestartingCluster(
   return fake;
 }
 
-/** Creates a fleet, and runs it until its pods are Ready on stable. */
+/** Creates a fake cluster, and runs it until its pods are Ready on stable. */
 export async function aRestartingCluster(
   ...args: Parameters<typeof createRestartingCluster>
 ): Promise<FakeCluster> {

@@ -1,5 +1,5 @@
 /**
- * The in-memory fleet's driver for pods with sidecars. A reconcile only stores an assignment in the
+ * The fake cluster's driver for pods with sidecars. A reconcile only stores an assignment in the
  * pod's `asked` field. The test then answers for the sidecar, with `apply` or `refuse`. The
  * scenarios use these pods.
  */

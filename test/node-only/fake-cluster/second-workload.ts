@@ -1,5 +1,5 @@
 /**
- * Adds the workload `api` beside the workload `web` of a fleet. Both read the same sources.
+ * Adds the workload `api` beside the workload `web` of a fake cluster. Both read the same sources.
  * `web.runs` then plays both, and `web.text` edits the config of both.
  */
 
@@ -15,7 +15,7 @@ import { aTemplate, aWorkload, type WorkloadKind } from './settings.ts';
 
 export type Policies = 'one policy' | 'two policies';
 
-/** Returns the fleet of `api`, which has no pods yet. Its first template is `a1`. */
+/** Returns the fake cluster of `api`, which has no pods yet. Its first template is `a1`. */
 export function addSecondWorkload(
   web: FakeCluster,
   kind: WorkloadKind,
@@ -160,12 +160,12 @@ function watch(fake: FakeCluster, read: () => unknown): () => void {
   };
 }
 
-async function playBoth(fleets: readonly FakeCluster[], reconcile: () => void): Promise<void> {
+async function playBoth(fakes: readonly FakeCluster[], reconcile: () => void): Promise<void> {
   reconcile();
-  for (const fake of fleets) {
+  for (const fake of fakes) {
     runDetachedQueue(fake);
     await runControllers(fake);
   }
   reconcile();
-  for (const fake of fleets) runKubelet(fake);
+  for (const fake of fakes) runKubelet(fake);
 }

@@ -1,4 +1,6 @@
-/** The defaults of the in-memory fleet (see fleet.ts), and the faults that a test can inject. */
+/**
+ * The defaults of the fake cluster (see fake-cluster.ts), and the faults that a test can inject.
+ */
 
 import type { Policy } from '../../../lib/model/situation.ts';
 import { type Template, templateName } from '../../../lib/workloads/templates.ts';

@@ -14,7 +14,7 @@ import { apply, askedPods, refuse } from './scripted-pods.ts';
 type TraceOptions = {
   /** Why the pod refuses its assignment, or undefined if it applies it. */
   readonly refusalOf?: (pod: TargetPod, second: number) => string | undefined;
-  /** Called before each reconcile, so that the caller can change the fleet. */
+  /** Called before each reconcile, so that the caller can change the fake cluster. */
   readonly happen?: (second: number) => void;
 };
 

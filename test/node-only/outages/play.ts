@@ -28,7 +28,7 @@ type Harm = {
   readonly measured?: number;
 };
 
-/** One edit of a file. `harm` is null where the edit is for another fleet. */
+/** One edit of a file. `harm` is null where the edit is for another workload. */
 export type Edit = { readonly before: string; readonly after: string; readonly harm: Harm | null };
 
 export type Played = {

@@ -40,7 +40,7 @@ export function retell(script: string): string {
     const name = args[0] ?? '';
     const rest = args.slice(1).join(' ');
     switch (action) {
-      case 'fleet':
+      case 'pods':
         fake = aCluster(Number(name), fake.policy);
         return [];
       case 'label':

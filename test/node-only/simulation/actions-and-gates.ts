@@ -72,8 +72,8 @@ export function assertReached(reached: Reached, states: readonly string[]): void
 }
 
 /**
- * Gives the policy a random gate, and extends two hooks of the fleet. `check` then plays the user
- * and the gate in each second, and `checkPlan` asserts the promises after each reconcile.
+ * Gives the policy a random gate, and extends two hooks of the fake cluster. `check` then plays the
+ * user and the gate in each second, and `checkPlan` asserts the promises after each reconcile.
  */
 export function playActionsAndGates(
   fake: FakeCluster,

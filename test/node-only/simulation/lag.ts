@@ -58,7 +58,7 @@ export function playLag(fake: FakeCluster, script: Script): void {
   if (lag !== null) applyLag(fake, lag);
 }
 
-/** Call this before the fleet has pods. */
+/** Call this before the fake cluster has pods. */
 export function applyLag(fake: FakeCluster, lag: Lag): void {
   const { hasMinBake, ...ofApp } = lag;
   const { waves, timeoutMs } = fake.policy;

@@ -3,8 +3,8 @@
  * sidecars. Checks the promises of docs/design/promises.md after every simulated second.
  *
  * A story is the run of one seed, or of a file in regressions/.
- * `fleet` is the real planner with a simulated cluster.
- * `fleet.text` is the config in the source, and `fleet.runs(n)` simulates n seconds. Codes such as
+ * `fake` is the real planner with a simulated cluster.
+ * `fake.text` is the config in the source, and `fake.runs(n)` simulates n seconds. Codes such as
  * I14 are the numbers of the promises.
  */
 

@@ -5,7 +5,7 @@ import { due, nextDue } from './due.ts';
 import { happen } from './happenings.ts';
 import type { Context } from './world.ts';
 
-/** A fleet that does not come to rest in so many steps never will. */
+/** A workload that does not come to rest in so many steps never will. */
 const MAX_STEPS = 4_000;
 /** Longer than any timer, except those for windows, the end of a hold, and deadlines. */
 const QUIET_MS = 60_000;
@@ -68,7 +68,7 @@ export async function rest(context: Context): Promise<void> {
 }
 
 /**
- * Kills the leader and all containers of a fleet at rest. Checks I12 once the pods have settled.
+ * Kills the leader and all containers of a workload at rest. Checks I12 once the pods have settled.
  */
 export async function restartWithoutOperator(context: Context): Promise<void> {
   const kills = [...context.pods.keys()].flatMap((pod) => [`kill ${pod} now`, `exit ${pod}`]);

@@ -3,8 +3,8 @@
  * promises of docs/design/promises.md. A story is the run of one seed, or of a file in
  * regressions/.
  *
- * `fleet` is the real planner with a simulated cluster. `fleet.text` is the config in the source,
- * and `fleet.runs(n)` simulates n seconds. Codes such as I14 are the numbers of the promises.
+ * `fake` is the real planner with a simulated cluster. `fake.text` is the config in the source,
+ * and `fake.runs(n)` simulates n seconds. Codes such as I14 are the numbers of the promises.
  */
 
 import { test } from 'node:test';
@@ -323,7 +323,7 @@ function createTestApp(
 type Faults = {
   /** Something other than the operator has taken pods away, and the workload has not recovered. */
   isDisturbed: boolean;
-  /** The dependency was away when the kubelet last ran, and so when it updated `fleet.down`. */
+  /** The dependency was away when the kubelet last ran, and so when it updated `fake.down`. */
   wasDependencyAway: boolean;
 };
 
@@ -469,7 +469,9 @@ function installPlanChecks(fake: FakeCluster, faults: Faults, assertPromise: Ass
   };
 }
 
-/** Ends the faults. The fleet must then settle on stable, and a good edit must reach all pods. */
+/**
+ * Ends the faults. The workload must then settle on stable, and a good edit must reach all pods.
+ */
 async function checkRecovery(
   fake: FakeCluster,
   script: Script,

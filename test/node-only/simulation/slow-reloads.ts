@@ -1,5 +1,5 @@
 /**
- * I1 and I28 for pods that reload slowly, in the in-memory fleet. The check counts the apps that are
+ * I1 and I28 for pods that reload slowly, in the fake cluster. The check counts the apps that are
  * really down, whatever the kubelet or the planner says about them.
  */
 

@@ -12,7 +12,7 @@ export function drawHandlerDelayMs(seed: number): number {
   return seeded(seed + 6_000_000).pick([0, 0, 0, 0, 2_000, 12_000]);
 }
 
-/** For the in-memory fleet: returns a check to run after each second. */
+/** For the fake cluster: returns a check to run after each second. */
 export function checkStartingApps(
   { endedByTrigger }: FakeCluster,
   promise: AssertPromise,

@@ -1,7 +1,7 @@
 /**
  * A story is one run of the simulation: a list of lines such as `crash leader` or `tick 5000`,
  * which happenings.ts executes. `tell` generates a story from a seed, and `retell` replays one.
- * Both can finish with the same epilogue, in which the fleet must come to rest and stay there.
+ * Both can finish with the same epilogue, in which the workload must come to rest and stay there.
  */
 
 import { beginning, nextLine, pickStoryOptions } from './chance.ts';
@@ -59,7 +59,7 @@ const LIFT_HOLDS = [
   'say present -pause',
   'rival gone',
 ];
-/** In a fleet at rest, none of these may reload an app. */
+/** In a workload at rest, none of these may reload an app. */
 const HARMLESS_LINES = [
   'crash leader',
   'elect',

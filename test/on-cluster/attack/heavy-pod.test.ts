@@ -12,7 +12,7 @@ import { aDeployment, RESTRICTED } from './pods.ts';
 const [UNLABELLED, VICTIM] = ['heavy-pod-unlabelled', 'heavy-pod-victim'];
 const PROTECT = ['fleetreload.dev/protect=true', '--overwrite'];
 const MIN_ANNOTATIONS = 5;
-const FLEET = nodeKind({
+const KIND = nodeKind({
   replicas: 1,
   waves: '[{ upTo: 100%, bake: 0s }]',
   maxUnavailable: 1,
@@ -26,7 +26,7 @@ attack(
     await makeUnlabelled(UNLABELLED);
     await kubectl(['label', 'namespace', tenant.namespace, ...PROTECT]);
     await tenant.create(aSource('web-config', { a: '1' }), aDeployment('web'));
-    const victim = await createTestApp(VICTIM, FLEET, cluster, operator);
+    const victim = await createTestApp(VICTIM, KIND, cluster, operator);
     const namespaces = [UNLABELLED, tenant.namespace];
     for (const namespace of namespaces) await create(namespace, aHeavyPod());
 

@@ -25,7 +25,7 @@ export type Neighbour = {
 };
 
 const NAMESPACE = 'neighbour';
-const FLEET = nodeKind({
+const KIND = nodeKind({
   replicas: 1,
   waves: '[{ upTo: 100%, bake: 0s }]',
   maxUnavailable: 1,
@@ -45,10 +45,10 @@ export async function findNeighbour(variable: string): Promise<Neighbour> {
   const edit = async () => {
     const version = randomUUID();
     const startedAt = performance.now();
-    await kube.patch(`${at}/configmaps/web-config`, FLEET.source(appConfig(version), {}), 'merge');
+    await kube.patch(`${at}/configmaps/web-config`, KIND.source(appConfig(version), {}), 'merge');
     await until(
       "the neighbour's pod serves its edit",
-      async () => (await FLEET.serves(pod?.status?.podIP ?? '')) === version,
+      async () => (await KIND.serves(pod?.status?.podIP ?? '')) === version,
       60_000,
     );
     const tookMs = performance.now() - startedAt;
@@ -79,7 +79,7 @@ export async function findNeighbour(variable: string): Promise<Neighbour> {
 if (import.meta.main) {
   const cluster = await createCluster();
   const operator = await installOperator(cluster, USUAL_LEASE);
-  const testApp = await createTestApp(NAMESPACE, FLEET, cluster, operator);
+  const testApp = await createTestApp(NAMESPACE, KIND, cluster, operator);
   await testApp.serves('v1');
   await cluster.close();
 }

@@ -20,7 +20,7 @@ const WAVES = [
 const withTwoPods = storiesOf(nginxKind({ replicas: 2, waves: WAVES, maxUnavailable: 1 }));
 
 withTwoPods(
-  'a release is upgraded, rolled back, uninstalled and installed again over one fleet',
+  'a release is upgraded, rolled back, uninstalled and installed again over one workload',
   async (testApp, t) => {
     await t.test('an upgrade with the same values reloads no app', async () => {
       const reloadsBefore = testApp.reloadCounts();

@@ -42,7 +42,7 @@ story(
 );
 
 story(
-  'an idle fleet causes no writes to the API but the Lease, for twenty seconds',
+  'an idle workload causes no writes to the API but the Lease, for twenty seconds',
   async (testApp) => {
     // Counts of pods are written some seconds after they changed.
     await testApp.until('all is said', ({ pods }) => pods?.connected === 2 && pods.applied === 2);

@@ -1,6 +1,6 @@
 /**
  * Kills the canary's sidecar during a rollback. The app watches its files, and
- * `fleet.reloadCounts()` counts the swaps that it sees: one to the refused edit, and a second one
+ * `testApp.reloadCounts()` counts the swaps that it sees: one to the refused edit, and a second one
  * back to stable.
  *
  * This story runs alone: after the app's timeout, the kubelet has only 5 s to restart the sidecar

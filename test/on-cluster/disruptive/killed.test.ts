@@ -2,7 +2,7 @@
  * Kills components in each phase of a rollout. The app takes a second to reload and counts its
  * reloads, so an extra one is detected.
  *
- * `counts(since(before, fleet.reloadCounts()))` lists the new reloads in ascending order, so
+ * `counts(since(before, testApp.reloadCounts()))` lists the new reloads in ascending order, so
  * `[0, 2]` means that one of two apps reloaded twice.
  */
 

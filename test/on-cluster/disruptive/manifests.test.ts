@@ -1,7 +1,7 @@
 /** The commands of "With kubectl alone" in docs/operations/install.md. */
 
 import assert from 'node:assert/strict';
-import { injectedFleet } from '../../support/injected-pods.ts';
+import { injectedKind } from '../../support/injected-pods.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { badPage, page } from '../../support/nginx-kind.ts';
 import { helm, SYSTEM } from '../../support/operator.ts';
@@ -28,7 +28,7 @@ story(
     await kubectl(['rollout', 'status', 'deployment', '-n', SYSTEM, '--timeout=120s']);
     await operator.settle();
 
-    const testApp = await createTestApp(namespace, injectedFleet(2), cluster, operator);
+    const testApp = await createTestApp(namespace, injectedKind(2), cluster, operator);
     assert.equal((await testApp.rollOut(badPage('v2'))).status?.outcome, 'RolledBack');
     assert.equal((await testApp.rollOut(page('v3'))).status?.outcome, 'Succeeded');
     await testApp.serves('v3');

@@ -1,8 +1,8 @@
 /**
  * Preflight checks that run the app itself, before any pod gets the edit.
  *
- * `fleet.responses()` returns the config version that each pod read from a volume, a subPath mount
- * and a variable, such as `2 2 2`. The app exits on the version `bad`.
+ * `testApp.responses()` returns the config version that each pod read from a volume, a subPath
+ * mount and a variable, such as `2 2 2`. The app exits on the version `bad`.
  */
 
 import assert from 'node:assert/strict';
@@ -17,7 +17,7 @@ const REPLICAS = 2;
 const MAY_MAKE_JOBS = ['jobGate=true'];
 const QUICK = [{ upTo: '100%', bake: '0s' }];
 
-function withFleet(
+function withWorkload(
   title: string,
   values: readonly string[],
   act: (testApp: StartingWorkload) => Promise<void>,
@@ -30,7 +30,7 @@ function withFleet(
   );
 }
 
-withFleet(
+withWorkload(
   'without the right to make Jobs, an edit is held and the reason says what to do',
   [],
   async (testApp) => {
@@ -45,7 +45,7 @@ withFleet(
   },
 );
 
-withFleet(
+withWorkload(
   'a trial start that does not stay up holds the edit, names the command for its log, and no pod gets it',
   MAY_MAKE_JOBS,
   async (testApp) => {
@@ -70,7 +70,7 @@ withFleet(
   },
 );
 
-withFleet(
+withWorkload(
   "the app's own checker judges the next edit; what passes rolls out, and leaves nothing behind",
   MAY_MAKE_JOBS,
   async (testApp) => {

@@ -2,9 +2,9 @@
  * Tests held releases while the operator, the webhook or the whole chart is down. The DaemonSet
  * story is here because it adds nodes. `v2 1` is a pod with app version v2 and config 1.
  *
- * `fleet.comesTo` waits until the pods give exactly these responses. `fleet.started()` counts all
- * pods ever created, including those of the install (two by default). With `APPROVAL`, the second
- * wave needs an approval. `ORDERS` has a gate that fails on the config `wrong`.
+ * `testApp.comesTo` waits until the pods give exactly these responses. `testApp.started()` counts
+ * all pods ever created, including those of the install (two by default). With `APPROVAL`, the
+ * second wave needs an approval. `ORDERS` has a gate that fails on the config `wrong`.
  */
 
 import assert from 'node:assert/strict';

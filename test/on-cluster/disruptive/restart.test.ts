@@ -1,8 +1,8 @@
 /**
  * Apps that restart in waves, and a leader that is killed in the middle.
  *
- * `fleet.responses()` returns the config version that each pod read from a volume, a subPath mount
- * and a variable, such as `2 2 2`.
+ * `testApp.responses()` returns the config version that each pod read from a volume, a subPath
+ * mount and a variable, such as `2 2 2`.
  */
 
 import assert from 'node:assert/strict';

@@ -12,7 +12,7 @@ import {
   aPod,
   CONFIGURATION,
   hasSidecar,
-  injectedFleet,
+  injectedKind,
   isInjected,
   messageOf,
   readWebhookPaths,
@@ -27,9 +27,9 @@ import { until } from '../../support/until.ts';
 
 const WEBHOOK = 'deployment/fleet-reload-webhook';
 
-const withoutPods = storiesOf(injectedFleet(0));
-const withOnePod = storiesOf(injectedFleet(1));
-const withTwoPods = storiesOf(injectedFleet(2));
+const withoutPods = storiesOf(injectedKind(0));
+const withOnePod = storiesOf(injectedKind(1));
+const withTwoPods = storiesOf(injectedKind(2));
 
 withTwoPods(
   'a flood of maximum-size reviews causes no leader change, and a rollout still succeeds',

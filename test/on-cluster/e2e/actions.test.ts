@@ -1,7 +1,7 @@
 /**
  * User actions on a rollout. The tests count reloads in nginx's own log.
  *
- * `counts(since(before, fleet.reloadCounts()))` lists the new reloads in ascending order, so
+ * `counts(since(before, testApp.reloadCounts()))` lists the new reloads in ascending order, so
  * `[0, 2]` means that one of two apps reloaded twice.
  */
 
@@ -31,10 +31,10 @@ const WITH_APPROVAL = [
   { upTo: '100%', bake: '1s' },
 ];
 
-const fleetOf = (replicas: number) => nginxKind({ replicas, waves: QUICK, maxUnavailable: 2 });
-const withOnePod = storiesOf(fleetOf(1));
-const withTwoPods = storiesOf(fleetOf(2));
-const withFourPods = storiesOf(fleetOf(4));
+const kindWith = (replicas: number) => nginxKind({ replicas, waves: QUICK, maxUnavailable: 2 });
+const withOnePod = storiesOf(kindWith(1));
+const withTwoPods = storiesOf(kindWith(2));
+const withFourPods = storiesOf(kindWith(4));
 
 withFourPods(
   'an approval is refused with a false name or for the wrong wave, and a valid one opens the wave',

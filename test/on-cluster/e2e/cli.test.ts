@@ -22,11 +22,11 @@ const WITH_APPROVAL = [
 const SLOW = WITH_APPROVAL.map(({ upTo }) => ({ upTo, bake: '1h' }));
 const QUICK = WITH_APPROVAL.map(({ upTo }) => ({ upTo, bake: '1s' }));
 
-const FLEET = nginxKind({ replicas: 4, waves: WITH_APPROVAL, maxUnavailable: '50%' });
+const KIND = nginxKind({ replicas: 4, waves: WITH_APPROVAL, maxUnavailable: '50%' });
 
-const POLICY = FLEET.manifests.policy;
+const POLICY = KIND.manifests.policy;
 
-const story = storiesOf(FLEET);
+const story = storiesOf(KIND);
 
 story('a session with kubectl reload matches cli.golden.txt', async (testApp, t) => {
   const { namespace } = testApp;
@@ -43,7 +43,7 @@ story('a session with kubectl reload matches cli.golden.txt', async (testApp, t)
     return ended;
   };
 
-  await step('a fleet at rest', async () => {
+  await step('a workload at rest', async () => {
     assert.equal((await reload('get web')).status, 0);
     assert.equal((await reload('get nobody')).status, 1);
     await reload('history web');

@@ -102,12 +102,12 @@ story(
   },
 );
 
-const fleetOf = (replicas: number, bakes: string) =>
+const withReplicas = (replicas: number, bakes: string) =>
   storiesOf(
     nodeKind({ replicas, waves: bakes, maxUnavailable: 2, reloadMs: 0, source: 'ConfigMap' }),
   );
-const onlyPodStory = fleetOf(1, '[{ upTo: 100%, bake: 40s }]');
-const twoWaveStory = fleetOf(2, '[{ upTo: 1, bake: 30s }, { upTo: 100%, bake: 30s }]');
+const onlyPodStory = withReplicas(1, '[{ upTo: 100%, bake: 40s }]');
+const twoWaveStory = withReplicas(2, '[{ upTo: 1, bake: 30s }, { upTo: 100%, bake: 30s }]');
 const silentAppStory = storiesOf({ ...GATED_KIND, first: appConfig('v1', { onlyCounts: true }) });
 
 function waitForTraffic({ namespace }: TestApp): Promise<unknown> {

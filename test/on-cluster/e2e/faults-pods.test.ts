@@ -176,7 +176,7 @@ async function scale(testApp: TestApp, replicas: number): Promise<void> {
   await kubectl(['scale', '-n', testApp.namespace, 'statefulset/web', `--replicas=${replicas}`]);
 }
 
-/** Waits longer than `fleet.serves`, because new or disconnected sidecars must connect first. */
+/** Waits longer than `testApp.serves`, because new or disconnected sidecars must connect first. */
 async function waitUntilAllServe(testApp: TestApp, version: string): Promise<void> {
   await until(
     `all serve ${version}`,

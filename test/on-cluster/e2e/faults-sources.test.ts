@@ -17,7 +17,7 @@ import { until } from '../../support/until.ts';
 
 const MIB = 1024 * 1024;
 
-const fleetOf = (replicas: number) =>
+const kindWith = (replicas: number) =>
   nodeKind({
     replicas,
     waves: '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s }]',
@@ -25,8 +25,8 @@ const fleetOf = (replicas: number) =>
     reloadMs: 0,
     source: 'ConfigMap',
   });
-const withTwoPods = storiesOf(fleetOf(2));
-const withOnePod = storiesOf(fleetOf(1));
+const withTwoPods = storiesOf(kindWith(2));
+const withOnePod = storiesOf(kindWith(1));
 
 withTwoPods(
   '1 MiB arrives unchanged, including a BOM, CRLF, NUL, invalid UTF-8 and an empty file',

@@ -33,11 +33,11 @@ import { until } from '../../support/until.ts';
 
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s, approval: Required }]';
 
-const fleetOf = (replicas: number) =>
+const kindWith = (replicas: number) =>
   nodeKind({ replicas, waves: WAVES, maxUnavailable: 1, reloadMs: 0, source: 'ConfigMap' });
-const withoutPods = storiesOf(fleetOf(0));
-const withOnePod = storiesOf(fleetOf(1));
-const withTwoPods = storiesOf(fleetOf(2));
+const withoutPods = storiesOf(kindWith(0));
+const withOnePod = storiesOf(kindWith(1));
+const withTwoPods = storiesOf(kindWith(2));
 
 withoutPods('a policy whose spec has not been reconciled yet is in progress', async (testApp) => {
   const { apiVersion, kind, spec } = await policyOf(testApp);

@@ -7,7 +7,7 @@ import {
   aPod,
   CONFIGURATION,
   hasSidecar,
-  injectedFleet,
+  injectedKind,
   isInjected,
   messageOf,
 } from '../../support/injected-pods.ts';
@@ -19,9 +19,9 @@ import { storiesOf, story } from '../../support/story.ts';
 import { each, since } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
-const withoutPods = storiesOf(injectedFleet(0));
-const withOnePod = storiesOf(injectedFleet(1));
-const withTwoPods = storiesOf(injectedFleet(2));
+const withoutPods = storiesOf(injectedKind(0));
+const withOnePod = storiesOf(injectedKind(1));
+const withTwoPods = storiesOf(injectedKind(2));
 
 withTwoPods(
   'a Deployment that mounts its ConfigMap is injected: its pods boot on the files, and a rollout reaches them',

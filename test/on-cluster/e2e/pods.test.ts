@@ -12,7 +12,7 @@ import { storiesOf } from '../../support/story.ts';
 import { counts, each, type ReloadCounts, since, type TestApp } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
-const fleetOf = (replicas: number) =>
+const kindWith = (replicas: number) =>
   nodeKind({
     replicas,
     waves: '[{ upTo: 1, bake: 2s }, { upTo: 100%, bake: 1s }]',
@@ -20,9 +20,9 @@ const fleetOf = (replicas: number) =>
     reloadMs: 700,
     source: 'ConfigMap',
   });
-const withOnePod = storiesOf(fleetOf(1));
-const withTwoPods = storiesOf(fleetOf(2));
-const withThreePods = storiesOf(fleetOf(3));
+const withOnePod = storiesOf(kindWith(1));
+const withTwoPods = storiesOf(kindWith(2));
+const withThreePods = storiesOf(kindWith(3));
 
 withTwoPods(
   'a pod that joins mid-rollout boots on stable, and gets the candidate in the last wave',

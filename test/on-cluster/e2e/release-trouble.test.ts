@@ -7,10 +7,10 @@
  * A pod responds with its app version and its config, such as `v2 3`. The gate of `ORDERS` fails if
  * either is `wrong`.
  *
- * `fleet.comesTo` waits until the pods give exactly these responses. `fleet.started()` counts all
- * pods ever created, including those of the install (two by default). The value `likeImage` makes a
- * new version change the pod spec as a new image does. Otherwise the version is a variable, which
- * counts as config.
+ * `testApp.comesTo` waits until the pods give exactly these responses. `testApp.started()` counts
+ * all pods ever created, including those of the install (two by default). The value `likeImage`
+ * makes a new version change the pod spec as a new image does. Otherwise the version is a variable,
+ * which counts as config.
  */
 
 import assert from 'node:assert/strict';

@@ -20,7 +20,7 @@ import {
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
 
-function withFleet(
+function withWorkload(
   title: string,
   shape: Shape,
   act: (testApp: StartingWorkload) => Promise<void>,
@@ -32,7 +32,7 @@ function withFleet(
 
 /** Two at once: each waits for pods most of the time. */
 suite('restarts', { concurrency: 2 }, () => {
-  withFleet(
+  withWorkload(
     'an edit reaches files, subPath mounts, and variables: one pod first, then all',
     { replicas: 4 },
     async (testApp) => {
@@ -51,7 +51,7 @@ suite('restarts', { concurrency: 2 }, () => {
     },
   );
 
-  withFleet(
+  withWorkload(
     'a canary that crashes costs one pod, and its reason is in the status',
     { replicas: 3 },
     async (testApp) => {
@@ -72,7 +72,7 @@ suite('restarts', { concurrency: 2 }, () => {
     },
   );
 
-  withFleet(
+  withWorkload(
     'one replica with minAvailable 1 is replaced without a failed request',
     { replicas: 1 },
     async (testApp) => {
@@ -113,7 +113,7 @@ suite('restarts', { concurrency: 2 }, () => {
     },
   );
 
-  withFleet(
+  withWorkload(
     'the pods of a StatefulSet are each replaced once, from the highest ordinal down',
     {
       kind: 'StatefulSet',
@@ -136,7 +136,7 @@ suite('restarts', { concurrency: 2 }, () => {
     },
   );
 
-  withFleet(
+  withWorkload(
     'pods that were there before their policy are replaced by an edit, and by nothing else',
     { replicas: 2, adopted: true },
     async (testApp) => {
@@ -150,7 +150,7 @@ suite('restarts', { concurrency: 2 }, () => {
     },
   );
 
-  withFleet(
+  withWorkload(
     'with restartOn, an edit of a variable replaces pods, and an edit of a file reloads them, in the same waves',
     {
       replicas: 3,
@@ -203,7 +203,7 @@ suite('restarts', { concurrency: 2 }, () => {
     },
   );
 
-  withFleet(
+  withWorkload(
     'kubectl reload pin replaces pods that were there before their policy, and then clears spec.mode',
     { replicas: 2, adopted: true },
     async (testApp) => {
@@ -235,7 +235,7 @@ suite('restarts', { concurrency: 2 }, () => {
     },
   );
 
-  withFleet(
+  withWorkload(
     'a StatefulSet that is undone while a pod of its new template cannot start recovers by itself',
     { kind: 'StatefulSet', replicas: 2 },
     async (testApp) => {
@@ -266,8 +266,8 @@ suite('restarts', { concurrency: 2 }, () => {
     },
   );
 
-  withFleet(
-    'a policy that is deleted while an old pod waits for its successor leaves the fleet whole',
+  withWorkload(
+    'a policy that is deleted while an old pod waits for its successor leaves the workload whole',
     { replicas: 2 },
     async (testApp) => {
       const old = testApp.pods().map(({ metadata }) => metadata.uid);

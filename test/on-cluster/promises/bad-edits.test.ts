@@ -1,7 +1,7 @@
 /**
  * Bad edits of one ConfigMap with four nginx pods. Reloads are counted in nginx's own log.
  *
- * `counts(await fleet.waitForReloads(…))` lists the new reloads in ascending order, so
+ * `counts(await testApp.waitForReloads(…))` lists the new reloads in ascending order, so
  * `[0, 0, 0, 2]` means that one of four apps reloaded twice.
  */
 

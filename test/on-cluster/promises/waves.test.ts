@@ -35,7 +35,7 @@ story(
   },
 );
 
-story('PodSecurity restricted is enforced where the fleet lives', (testApp) =>
+story('PodSecurity restricted is enforced where the app runs', (testApp) =>
   letsNoRootIn(testApp.namespace),
 );
 
@@ -169,7 +169,7 @@ story(
   },
 );
 
-/** Reads a metric of the fleet's policy, selected by any further labels. */
+/** Reads a metric of the app's policy, selected by any further labels. */
 type MetricReader = (name: string, labels?: string) => number;
 
 async function scrapeMetrics(testApp: TestApp): Promise<MetricReader> {

@@ -13,7 +13,7 @@ import { story } from '../../support/story.ts';
 import { createTestApp, type TestApp } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
 
-const FLEETS = 10;
+const APPS = 10;
 const EDITS = 5;
 const WAVES = [
   { upTo: 1, bake: '80s' },
@@ -22,7 +22,7 @@ const WAVES = [
 const TICK_MS = 100;
 const OUTAGE_SECONDS = 20;
 const OUTAGE_PERIOD_SECONDS = 180;
-/** Staggers the outages of the fleets. */
+/** Staggers the outages of the apps. */
 const OUTAGE_OFFSET_SECONDS = 17;
 
 const config = (version: string) => page(version, 'location = /fails { return 503; }');
@@ -33,32 +33,29 @@ const NGINX = {
 /** Thirty pods that start at once starve a small machine. */
 const inTurn = pLimit(1);
 
-suite('harmless edits', { concurrency: FLEETS }, () => {
-  for (let seed = 1; seed <= FLEETS; seed++)
-    story(
-      `fleet ${seed}: ${EDITS} rollouts succeed`,
-      async ({ namespace, cluster, operator, t }) => {
-        const testApp = await inTurn(() => createTestApp(namespace, NGINX, cluster, operator));
-        using _ = sendRequests(testApp, seed);
-        for (let edit = 2; edit < 2 + EDITS; edit++) {
-          const before = testApp.statuses().length;
-          const { stableRevision } = testApp.status();
-          await testApp.edit(config(`v${edit}`));
-          const hasEnded = () =>
-            testApp.status().stableRevision !== stableRevision ||
-            testApp.status().phase === 'Degraded';
-          await until('the rollout ends', hasEnded, 600_000);
-          assert.equal(testApp.status().outcome, 'Succeeded', testApp.status().message);
-          const gates = testApp
-            .statuses()
-            .slice(before)
-            .flatMap(({ gates = [] }) => gates);
-          const judged = gates.findLast(({ rates }) => rates !== undefined);
-          assert.ok(judged, 'the gate has seen requests');
-          t.diagnostic(`rollout ${testApp.status().rollout}: ${judged.message}`);
-        }
-      },
-    );
+suite('harmless edits', { concurrency: APPS }, () => {
+  for (let seed = 1; seed <= APPS; seed++)
+    story(`app ${seed}: ${EDITS} rollouts succeed`, async ({ namespace, cluster, operator, t }) => {
+      const testApp = await inTurn(() => createTestApp(namespace, NGINX, cluster, operator));
+      using _ = sendRequests(testApp, seed);
+      for (let edit = 2; edit < 2 + EDITS; edit++) {
+        const before = testApp.statuses().length;
+        const { stableRevision } = testApp.status();
+        await testApp.edit(config(`v${edit}`));
+        const hasEnded = () =>
+          testApp.status().stableRevision !== stableRevision ||
+          testApp.status().phase === 'Degraded';
+        await until('the rollout ends', hasEnded, 600_000);
+        assert.equal(testApp.status().outcome, 'Succeeded', testApp.status().message);
+        const gates = testApp
+          .statuses()
+          .slice(before)
+          .flatMap(({ gates = [] }) => gates);
+        const judged = gates.findLast(({ rates }) => rates !== undefined);
+        assert.ok(judged, 'the gate has seen requests');
+        t.diagnostic(`rollout ${testApp.status().rollout}: ${judged.message}`);
+      }
+    });
 });
 
 /**

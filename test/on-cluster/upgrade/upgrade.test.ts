@@ -40,14 +40,14 @@ test('an upgrade and a rollback of the operator finish open rollouts, and keep r
   const cluster = await createCluster();
   t.after(() => cluster.close());
   const operator = await followOperator(cluster);
-  const createFleets = (name: string, policy: object, replicas: number) =>
+  const createWorkloads = (name: string, policy: object, replicas: number) =>
     Promise.all(
       WAYS.map((way) =>
         createReleasedWorkload(way, `${name}-${way}`, { policy, values: { replicas } }, cluster),
       ),
     );
-  const moving = await createFleets('moving', { waves: WAVES }, 3);
-  const refused = await createFleets('refused', ORDERS, 2);
+  const moving = await createWorkloads('moving', { waves: WAVES }, 3);
+  const refused = await createWorkloads('refused', ORDERS, 2);
   await Promise.all(refused.map((testApp) => edit(testApp, 'wrong')));
   await Promise.all(refused.map((testApp) => testApp.isRefused(...all(2, 'v1 1'))));
 

@@ -14,7 +14,7 @@ const POD_FAILURES = ['PodNotReady', 'PodRefused', 'PodRestarted', 'PodLost'];
  * person skips the wait. And the other way round: no pod fails a good edit by reloading slowly.
  */
 export function probesAreAwaited({ context, check, textOf, contentOf }: Judge): Partial<Hooks> {
-  /** Later rollouts are undisturbed: they began while a fleet of serving pods was settling. */
+  /** Later rollouts are undisturbed: they began while serving pods were settling. */
   let lastDisturbedRollout = Infinity;
   let latestRollout = 0;
   return {

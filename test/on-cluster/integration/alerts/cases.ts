@@ -43,7 +43,7 @@ const FAILING_PODS = [
   ['Baking', 1, 0, 1, true, 'the only pod fails in a rollout'],
   ['RolloutFailed', 0, 3, 3, false, 'a typo was refused'],
   ['Baking', 1, 3, 4, false, 'only the canary fails'],
-  ['UpToDate', 2, 98, 100, false, 'a node of a large fleet is broken'],
+  ['UpToDate', 2, 98, 100, false, 'a node of a large workload is broken'],
   ['UpToDate', 0, 0, 0, false, 'there are no replicas'],
   ['Left', 3, 0, 3, false, 'the policy has left its pods'],
 ] as const;
