@@ -35,7 +35,7 @@ export function observeProbe({
       initContainers: [
         {
           name: SIDECAR_CONTAINER,
-          volumeMounts: [{ name: 'state', mountPath: '/fake cluster/state' }],
+          volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }],
           restartPolicy: 'Always',
         },
       ],
