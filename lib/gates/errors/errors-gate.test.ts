@@ -71,7 +71,7 @@ async function measure(rounds: number, given: Given) {
               containers: containers(pod).map((name) => ({
                 name,
                 ...(name === 'fleet-reload' && {
-                  volumeMounts: [{ mountPath: '/workload/state' }],
+                  volumeMounts: [{ mountPath: '/fleet/state' }],
                 }),
               })),
             },
