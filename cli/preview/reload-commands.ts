@@ -30,6 +30,7 @@ const RECIPES: readonly Recipe[] = [
     pattern: /(^|-)httpd(-foreground|:|$)/,
     check: (flag) => `httpd${flag('-f')} -t`.split(' '),
     command: (flag) => `httpd${flag('-f')} -k graceful`.split(' '),
+    note: 'the command only sends a signal, so add handle.verify to confirm a reload',
   },
   {
     pattern: /(^|-)php-fpm(:|$)|^(php|wordpress):.*fpm/,
@@ -70,6 +71,7 @@ for program in smtpd smtp cleanup; do
 done
 `,
     ],
+    note: 'the command only sends a signal, so kubectl reload wait needs --allow-unconfirmed',
   },
 ];
 

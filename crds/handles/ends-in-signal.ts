@@ -1,32 +1,73 @@
 /**
- * Tells whether a command's last step only sends a signal, as in `dnsmasq --test && kill -HUP 1`.
- * Its exit code then says that the process exists, and nothing about the reload. A script in a file
+ * Tells whether a command's last step only sends a signal, as in `dnsmasq --test && kill -HUP 1` or
+ * `nginx -s reload`. Its exit code then says that the process exists, and nothing about the reload.
+ * A request whose answer does not reach the exit code counts as a signal, too. A script in a file
  * cannot be seen from here.
  */
 
-const SIGNALLERS = new Set(['kill', 'pkill', 'killall']);
-const SHELLS = new Set(['sh', 'ash', 'bash', 'dash', 'ksh', 'zsh']);
+/** Each row has the names of programs, and the arguments with which they only send a signal. */
+const SIGNALLERS: readonly (readonly [program: RegExp, args?: RegExp])[] = [
+  [/^(?:kill|pkill|killall|s6-svc|svc|smbcontrol)$/],
+  // nginx, httpd and Squid have many names. They parse the files, but do not wait for the server.
+  [/^/, / (?:-s ?reload|-k ?(?:graceful|restart|reconf\w*)|--signal)[ =]/],
+  [/^apache2?ctl$/, / (?:graceful|restart) /],
+  [/^(?:postfix|dovecot|doveadm|monit|pg_ctl|pg_ctlcluster|pgpool|uwsgi)$/, / (?:--)?reload[ =]/],
+  [/^nats-server$/, / -sl[ =]/],
+  [/^psql$/, /pg_reload_conf/i],
+  [/^start-stop-daemon$/, / (?:--stop|-K) /],
+  [/^sv$/, / (?:h|hup|reload|1|2) /],
+  [/^supervisorctl$/, / signal /],
+  // Nearly all init scripts and units reload by a signal.
+  [/^(?:service|rc-service|invoke-rc\.d|systemctl)$/, / (?:kill|reload|force-reload) /],
+  [/^(?:node|perl|php|python|ruby)[\d.]*$/, /(?:\.|posix_)kill\b| kill[ (]/],
+  // These servers answer "ok" before they read the files.
+  [/^(?:unbound|nsd)-control$/, / reload/],
+  // These programs exit with 0 for any answer.
+  [/^(?:touch|socat|nc|ncat)$/],
+  [/^curl$/, /^(?!.* (?:--fail|-[a-zA-Z]*f))/s],
+];
+const SHELLS = new Set(['sh', 'ash', 'bash', 'dash', 'ksh', 'zsh', 'su']);
 /** Steps that learn nothing from the app. `kill -HUP 1 && echo done` still ends in a signal. */
-const NEUTRAL = new Set(['', ...'fi done esac } : true false exit echo printf sleep'.split(' ')]);
+const NEUTRAL = new Set(
+  'fi done esac } : true false exit echo printf sleep date tee logger'.split(' '),
+);
 /** Words after which the step's program is yet to come. */
 const LEADERS = new Set(
-  'if then else do ! { exec command builtin env sudo doas nohup timeout xargs busybox'.split(' '),
+  'if then else do ! { exec command builtin env sudo doas runuser nice nohup timeout xargs busybox'.split(
+    ' ',
+  ),
+);
+/** These take an operand first, as in `gosu postgres pg_ctl` or `sudo -u app kill`. */
+const LEADERS_WITH_OPERAND = new Set(
+  'gosu su-exec setuidgid s6-setuidgid chroot flock -u -g'.split(' '),
 );
 /** An option, a number, an assignment or a redirection. */
 const NO_PROGRAM = /^(?:[-\d<>]|\w+=)/;
 
 export function endsInSignal(command: readonly string[]): boolean {
-  return SIGNALLERS.has(findLastProgram(command));
+  const [path, ...words] = findLastStep(command);
+  // All steps are neutral, as in `echo r >/run/uwsgi.fifo`.
+  if (path === undefined) return command.length > 0;
+  const name = path.startsWith('/etc/init.d/') ? 'service' : baseName(path);
+  const line = ` ${words.join(' ')} `;
+  return SIGNALLERS.some(([program, args]) => program.test(name) && (args?.test(line) ?? true));
 }
 
-function findLastProgram(words: readonly string[]): string {
-  const start = words.findIndex((it) => !NO_PROGRAM.test(it) && !LEADERS.has(baseName(it)));
-  const program = baseName(words[start] ?? '');
+/** Returns the program and the arguments of the last step that is not neutral, or no words. */
+function findLastStep(words: readonly string[]): readonly string[] {
+  const names = words.map(baseName);
+  const start = words.findIndex((word, i) => {
+    const [name = '', previous = ''] = [names[i], names[i - 1]];
+    const isLeader = LEADERS.has(name) || LEADERS_WITH_OPERAND.has(name);
+    return !NO_PROGRAM.test(word) && !isLeader && !LEADERS_WITH_OPERAND.has(previous);
+  });
+  const program = names[start];
+  if (program === undefined || NEUTRAL.has(program)) return [];
   const flag = words.findIndex((it, i) => i > start && /^-[a-z]+$/.test(it) && it.includes('c'));
-  if (!SHELLS.has(program) || flag === -1) return program;
+  if (!SHELLS.has(program) || flag === -1) return words.slice(start);
   const script = words.slice(flag + 1).find((it) => !it.startsWith('-')) ?? '';
-  const programs = splitSteps(script).map(findLastProgram);
-  return programs.findLast((it) => !NEUTRAL.has(it)) ?? '';
+  const steps = splitSteps(script).map(findLastStep);
+  return steps.findLast(({ length }) => length > 0) ?? [];
 }
 
 function baseName(word: string): string {

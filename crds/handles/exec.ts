@@ -5,7 +5,7 @@ import { handleKind } from './handle-kind.ts';
 export const exec = handleKind({
   schema: z.object(commandFields('[httpd, -k, graceful]')),
   describe:
-    "Reloads the app by running a command in its container. Exit code 0 confirms the reload, unless verify is also set, or the command's last step is kill, pkill or killall. Any other code refuses the edit, and the command's output is the message.",
+    "Reloads the app by running a command in its container. Exit code 0 confirms the reload, unless verify is also set, or the command's last step only sends a signal, as kill, nginx -s reload and httpd -k graceful do. Any other code refuses the edit, and the command's output is the message.",
   docs: {
     when: 'a command reloads the app: httpd, php-fpm, Caddy, Varnish, BIND, Postfix',
     needs:

@@ -597,7 +597,7 @@ spec:
                         - rule: "!has(self.body) || self.method != 'GET'"
                           message: handle.http.body can only be set when method is POST or PUT
                     exec:
-                      description: Reloads the app by running a command in its container. Exit code 0 confirms the reload, unless verify is also set, or the command's last step is kill, pkill or killall. Any other code refuses the edit, and the command's output is the message.
+                      description: Reloads the app by running a command in its container. Exit code 0 confirms the reload, unless verify is also set, or the command's last step only sends a signal, as kill, nginx -s reload and httpd -k graceful do. Any other code refuses the edit, and the command's output is the message.
                       type: object
                       required:
                         - container

@@ -17,6 +17,11 @@ spec:
   handle:
     check: { container: httpd, command: [httpd, -t] }
     exec: { container: httpd, command: [httpd, -k, graceful] }
+    verify: # the command only sends a signal
+      http:
+        port: 80
+        path: /
+        equals: { source: httpd-config, key: version }
     retries: 0
   waves:
     - { upTo: 1, bake: 30s }

@@ -5,6 +5,7 @@ metadata:
   name: httpd-config
   namespace: program-httpd
 data:
+  version: v1
   httpd.conf: |
     ServerRoot /usr/local/apache2
     ServerName localhost
