@@ -1,8 +1,8 @@
 /**
  * Says how many pods may reload at the same time. The budget is `maxUnavailable`, minus the pods
- * that are reloading or have stopped being Ready in this rollout. With a limit of 3, one pod
- * reloading and another one unready, one more Ready pod may reload. A pod is reloading until it is
- * known to serve again: see pods/reloading.ts.
+ * that are reloading, are coming up, or have stopped being Ready in this rollout. With a limit of
+ * 3, one pod reloading and another one unready, one more Ready pod may reload. A pod is reloading
+ * until it is known to serve again: see pods/reloading.ts.
  *
  * In a rollback, a pod that fails goes back to stable at once. A pod that serves may be down for
  * its reload, so such pods go within `maxUnavailable`. No hold slows them.
@@ -55,17 +55,19 @@ export function createBudget(
   const becameUnready = new Set<Uid>(podsUnreadySinceStart(snapshot).map(({ uid }) => uid));
   const mayBeDown = new Set<Uid>(findSoonServing(snapshot).map(({ uid }) => uid));
   const unavailable = reloading.union(becameUnready).union(mayBeDown);
+  const aboutToCome = countAboutToCome(snapshot);
   return {
     take: ({ uid, ready }) => {
       // An unready pod is unavailable already, so only other reloads can make it wait.
       const competing = ready ? unavailable : reloading;
       const countWithPod = competing.size + (competing.has(uid) ? 0 : 1);
-      if (countWithPod > max) return false;
+      if (countWithPod + (ready ? aboutToCome : 0) > max) return false;
       reloading.add(uid);
       unavailable.add(uid);
       return true;
     },
-    isFreedSoon: () => reloading.size + mayBeDown.size > 0 && becameUnready.size < max,
+    isFreedSoon: () =>
+      reloading.size + mayBeDown.size + aboutToCome > 0 && becameUnready.size < max,
   };
 }
 
@@ -87,15 +89,33 @@ function findSoonServing(snapshot: Snapshot): readonly TargetPod[] {
 }
 
 /**
- * A new pod is unavailable until it is Ready. It counts for `timeout` from its first files, so that
- * a slow start does not keep a bad edit on the other pods. Null for any other pod.
+ * A new pod is unavailable until it is Ready. It counts for `timeout` from its creation, and again
+ * from its first files. So a slow start does not keep a bad edit on the other pods. Null for any
+ * other pod.
  */
 export function comingUpUntil({ policy, now }: Snapshot, pod: TargetPod): Millis | null {
-  const { ready, link, running, phase } = pod;
-  if (ready || link.kind !== 'connected' || running?.proof !== 'Booted') return null;
-  const getsFilesNow = phase === 'booting' && running.revision === null && pod.asked === null;
-  const until = (getsFilesNow ? now : running.at) + timeoutMs(policy);
+  const since = pod.ready || pod.isLost ? null : comingUpSince(pod, now);
+  if (since === null) return null;
+  const until = since + timeoutMs(policy);
   return now < until ? until : null;
+}
+
+function comingUpSince({ link, running, phase, asked, bornAt }: TargetPod, now: Millis) {
+  // The pod is waiting for a node or an image, or its sidecar is starting.
+  if (link.kind !== 'connected' || running === null) return phase === 'booting' ? bornAt : null;
+  if (running.proof !== 'Booted') return null;
+  const getsFilesNow = phase === 'booting' && running.revision === null && asked === null;
+  return getsFilesNow ? now : running.at;
+}
+
+/**
+ * The pods that their controllers are about to create, as after a scale-up. Only a Deployment says
+ * reliably when it cannot. Another workload counts until its controller has seen the change.
+ */
+function countAboutToCome({ workloads, isChanging }: Snapshot): number {
+  return workloads
+    .filter(({ kind, stuck }) => stuck === null && (kind === 'Deployment' || isChanging))
+    .reduce((sum, { missing }) => sum + missing, 0);
 }
 
 /**
