@@ -79,9 +79,10 @@ export function isCutOff(clock: Clock, pod: TargetPod): boolean {
 export function cutOffAt(clock: Clock, pod: TargetPod): Millis | null {
   const { link, ready, bornAt } = pod;
   if (!clock.isGenerated || !ready || link.kind === 'connected') return null;
-  // An unreported sidecar may have been silent long before this leader began. So it only gets the
+  // An unreported sidecar may have had its stream until this leader began. A new pod only gets the
   // time to find this leader.
-  if (link.kind === 'unreported') return Math.max(reportsDeadline(clock), bornAt + REPORT_MS);
+  if (link.kind === 'unreported')
+    return Math.max(reportsDeadline(clock), clock.leaderSince + CUT_OFF_MS, bornAt + REPORT_MS);
   // The sidecar is away. On a dead node it copies nothing, and there the pod is not fully Ready.
   return isFullyReady(pod) ? link.since + CUT_OFF_MS : null;
 }

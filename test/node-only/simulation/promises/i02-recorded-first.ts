@@ -2,6 +2,7 @@ import { millis } from '../../../../crds/duration.ts';
 import type { ReloadPolicyStatus } from '../../../../crds/reload-policy-status.ts';
 import { rememberedIn } from '../../../../lib/policy/policy-status.ts';
 import { allowedFailures } from '../../../../operator/plan/pods/index.ts';
+import { CUT_OFF_MS } from '../../../../sidecar/runtime/follow-live.ts';
 import { temperOf } from '../content.ts';
 import type { Operator } from '../operator.ts';
 import { accepted, frameOf, holds, isAllReady, isLate, isLive } from './facts.ts';
@@ -42,6 +43,11 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
       const opened = isNewRollout ? 0 : (before.waves?.length ?? 0);
       const isOpening = (after.waves?.length ?? 0) > opened;
       const isSuccess = after.outcome === 'Succeeded' && before.outcome !== 'Succeeded';
+      const isAdopted = after.reasons?.some(({ reason }) => reason === 'AdoptedLive');
+      if (isAdopted && after.stableRevision !== before.stableRevision) {
+        stables.add(after.stableRevision);
+        return checkAllCutOff(operator);
+      }
       check(
         'a reconcile opens at most one wave',
         (after.waves?.length ?? 0) <= opened + 1,
@@ -75,6 +81,20 @@ export function recordedFirst(judge: Judge): Partial<Hooks> {
         );
     },
   };
+
+  /** No wave passes for an edit that the sidecars copy themselves. They must really do that. */
+  function checkAllCutOff({ observed: { pods, reports, at }, since }: Operator): void {
+    const early = pods.filter(isLive).filter(({ uid }) => {
+      const link = reports.get(uid)?.link;
+      const silentSince = link?.kind === 'away' ? link.since : since;
+      return link?.kind === 'connected' || at - silentSince < CUT_OFF_MS;
+    });
+    check(
+      'an edit is stable without a wave only if all sidecars are cut off (I2)',
+      early.length === 0,
+      () => `${early.map(({ name }) => name).join(', ')} may still report`,
+    );
+  }
 
   function checkApproval(
     { observed }: Operator,
