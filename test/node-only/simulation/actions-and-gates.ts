@@ -373,12 +373,14 @@ function isEndedByTemplate(fake: FakeCluster, before: Progress, after: Progress)
 
 /**
  * A release that had reached all pods succeeded early, because another edit arrived. Superseding it
- * instead would have started the old pod spec again.
+ * instead would have started the old template again, even if that differs only in a checksum.
  */
 function isReleaseEndedByEdit(fake: FakeCluster, before: Progress, after: Progress): boolean {
-  const hasNewSpec = before.candidateSpecs !== before.stableSpecs;
+  const isRelease =
+    before.candidateSpecs !== before.stableSpecs ||
+    before.releases.some(({ rollout }) => rollout === before.rollout);
   const hasNextEdit = fake.contents.get(before.candidate ?? '')?.text !== fake.text;
-  return hasNewSpec && hasNextEdit && hasSucceededOnAllPods(fake, before, after);
+  return isRelease && hasNextEdit && hasSucceededOnAllPods(fake, before, after);
 }
 
 function hasSucceededOnAllPods(fake: FakeCluster, before: Progress, after: Progress): boolean {
