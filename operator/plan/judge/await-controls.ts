@@ -1,6 +1,9 @@
 /**
- * The canary has reported to a new leader, and no pod on stable (a "control") has. The gate
- * `errors` can compare nothing, so the wave waits. Its other gates are measured meanwhile.
+ * A wave waits for sidecars that have not reported to a new leader in time, if they are:
+ * - all pods on stable (the "controls"). The gate `errors` can then compare nothing.
+ * - possibly pods of the wave itself.
+ *
+ * Its gates are measured meanwhile, as far as that is possible.
  *
  * Sidecars may be cut off for good. So the deadline ends the wait, and a rollout that begins later
  * skips the silent pods like any that are disconnected.
@@ -11,6 +14,7 @@ import type { Millis } from '../../../lib/model/situation.ts';
 import { startedPods, unreportedPods } from '../pods/index.ts';
 import { canRollBack } from '../releases/index.ts';
 import { type ActiveView, bakingSince, changesOnlySecrets } from '../state/index.ts';
+import { lacksSilentPods } from '../waves/index.ts';
 import type { Wait } from './await-pods.ts';
 import { isDryRun } from './measured-gates.ts';
 import { controlPods } from './measurements.ts';
@@ -36,11 +40,22 @@ export function awaitControls(view: ActiveView): Wait | null {
     rollout.isUrgent || changesOnlySecrets(view, view.candidate) || !canRollBack(view);
   const givesUp = mustArrive || isCopiedAnyway || startedAt >= lateAt;
   if (givesUp && now >= lateAt) return null;
+  return bakeUntilReports(view, givesUp ? lateAt : null);
+}
+
+/** Null if the wave need not wait. After five minutes, the pods that have reported decide. */
+export function awaitSilentCanaries(view: ActiveView): Wait | null {
+  const lateAt = view.leaderSince + LATE_REPORTS_MS;
+  return view.now < lateAt && lacksSilentPods(view) ? bakeUntilReports(view, lateAt) : null;
+}
+
+function bakeUntilReports({ rollout, now }: ActiveView, until: Millis | null): Wait {
+  const bakeSince = bakingSince(rollout) ?? now;
   return {
     kind: 'wait',
     stage: 'bake',
-    until: givesUp ? lateAt : null,
-    bakeSince: bakingSince(rollout) ?? now,
+    until,
+    bakeSince,
     reasons: [{ reason: 'AwaitingReports' }],
   };
 }

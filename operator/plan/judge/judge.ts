@@ -21,8 +21,8 @@ import {
   isPromoted,
   LISTED_MESSAGE_MAX,
 } from '../state/index.ts';
-import { countUnreleased, exceedsMaxFailures } from '../waves/index.ts';
-import { awaitControls } from './await-controls.ts';
+import { countUnreleased, exceedsMaxFailures, lacksSilentPods } from '../waves/index.ts';
+import { awaitControls, awaitSilentCanaries } from './await-controls.ts';
 import { type Wait, waitAndKeepBake, waitAndResetBake, waitForAnswers } from './await-pods.ts';
 import { type Evidence, weighFailures } from './evidence.ts';
 import { findSingleFailure, judgeBake } from './judge-bake.ts';
@@ -52,6 +52,7 @@ export function judgeWave(view: ActiveView): WaveVerdict {
   const lacksReleasePods = countUnreleased(view) > 0;
   const isWaveEmpty = answers.length === 0 && !lacksReleasePods;
   if (isWaveEmpty) {
+    if (lacksSilentPods(view)) return waitAndResetBake({ reason: 'AwaitingReports' });
     const reason = findObstacles(view, { outside: sayLostPods(view) }) ?? whyWaveIsEmpty(pods);
     return waitAndResetBake(reason, earliest(startDeadlines(view)));
   }
@@ -66,7 +67,7 @@ export function judgeWave(view: ActiveView): WaveVerdict {
   const arePodsMissing = isLastWave(rollout) && !isBaking && countMissing(view) > 0;
   const isAnyAwaited = answers.some(({ answer }) => answer.kind === 'awaited');
   if (arePodsMissing || lacksReleasePods || isAnyAwaited) return waitForAnswers(view);
-  return awaitControls(view) ?? judgeBake(view, gates);
+  return awaitControls(view) ?? awaitSilentCanaries(view) ?? judgeBake(view, gates);
 }
 
 function failureOfGates(view: ActiveView, failed: readonly GateVerdict[]): Failure {

@@ -3,7 +3,7 @@
 export { exceedsMaxFailures, readAnswer } from './answer.ts';
 export { findExitOnStable, mayAwaitNeighbour } from './early-refusal.ts';
 export { allowedInRelease, countOldCanaries, countUnreleased, releasedPods } from './reach.ts';
-export { freshPods, hasSlot, pickNext } from './reached-pods.ts';
+export { freshPods, hasSlot, lacksSilentPods, pickNext } from './reached-pods.ts';
 export { findUnhealthy } from './still-failing.ts';
 export { affordableBakeMs, isWaveUnaffordable } from './time-budget.ts';
 export { createFacts, createSnapshot, createView, withRollout, withState } from './view.ts';

@@ -11,11 +11,13 @@ import {
   countedRevision,
   hasExitedBeforeRevision,
   hasRefused,
+  hasReported,
   isCrashing,
   isFailing,
   isInWaves,
   isLate,
   isOnSuperseded,
+  isSince,
   isUnreported,
   isYetToServe,
   reloadsInPlace,
@@ -23,7 +25,7 @@ import {
   stablePods,
   startedPods,
 } from '../pods/index.ts';
-import { isActive, type Snapshot, type View } from '../state/index.ts';
+import { isActive, isPromoted, type Snapshot, type View } from '../state/index.ts';
 import { findOpenWave, waveSize } from './waves.ts';
 
 /** The lowest group goes first. */
@@ -60,8 +62,10 @@ export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): re
     if (hasSlot(snapshot, pod)) slotHolders.push(pod);
     else others.push(pod);
   }
-  const freeSlots = waveSize(snapshot) - slotHolders.length;
-  const waiting = freeSlots > 0 ? eligiblePods(snapshot, others) : [];
+  const silent = others.filter((pod) => mayHaveSlot(snapshot, pod));
+  const freeSlots = waveSize(snapshot) - slotHolders.length - silent.length;
+  const known = silent.length === 0 ? others : others.filter((pod) => !mayHaveSlot(snapshot, pod));
+  const waiting = freeSlots > 0 ? eligiblePods(snapshot, known) : [];
   const next = pickNext(snapshot, slotHolders, waiting, freeSlots);
   // The pods of a release are judged with the wave, but have their own share: see
   // waves/reach.ts.
@@ -104,6 +108,24 @@ export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
     isUnreported(snapshot, pod) ||
     isSilentCanary
   );
+}
+
+/**
+ * An earlier leader opened the wave, and may have given this silent pod the candidate. The status
+ * cannot tell: it names only the pods of a small wave, and only after they have answered.
+ */
+function mayHaveSlot({ rollout, leaderSince }: Snapshot, pod: TargetPod): boolean {
+  if (hasReported(pod) || pod.bornAt >= leaderSince) return false;
+  const isInherited = (rollout.waves.at(-1)?.openedAt ?? leaderSince) < leaderSince;
+  if (!isInherited || isLastWave(rollout) || isPromoted(rollout)) return false;
+  return reloadsInPlace(pod) || isSince(pod.bornAt, rollout.startedAt ?? 0);
+}
+
+/** The open wave is not full, and silent pods may be the ones that it lacks. */
+export function lacksSilentPods(view: View): boolean {
+  const reached = new Set(view.reached.filter(isInWaves));
+  if (reached.size >= waveSize(view)) return false;
+  return view.order.some((pod) => isInWaves(pod) && !reached.has(pod) && mayHaveSlot(view, pod));
 }
 
 /**

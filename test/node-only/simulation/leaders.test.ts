@@ -138,7 +138,6 @@ function createOutage(context: Context, settings: Settings, revision: string) {
   let steps = 0;
   let endsAt = Infinity;
   let wasEditKnown = true;
-  let maxDelaySeconds = Infinity;
   const secondsSinceEnd = () => (context.time.now() - endsAt) / 1_000;
   return {
     secondsSinceEnd,
@@ -146,13 +145,9 @@ function createOutage(context: Context, settings: Settings, revision: string) {
     isOver: () => secondsSinceEnd() > Math.max(...reconnectSeconds),
     takeStep: async (): Promise<void> => {
       if (steps++ === lostAtStep) {
-        const { sourceRevision, candidateRevision, bakeStartTime } =
-          policyIn(context.api)?.status ?? {};
-        wasEditKnown = sourceRevision === revision;
-        // Before its bake, the status does not name the canary. The next leader picks another one
-        // if that pod does not report in time.
-        if (candidateRevision && !bakeStartTime) maxDelaySeconds = IN_TIME_SECONDS;
-        endsAt = context.time.now() + 1_000 * outageSeconds;
+        wasEditKnown = policyIn(context.api)?.status?.sourceRevision === revision;
+        // Even a handover takes some time.
+        endsAt = context.time.now() + Math.max(1, 1_000 * outageSeconds);
         await happen(context, 'crash leader');
       }
       if (context.leader === null && secondsSinceEnd() >= 0) await happen(context, 'elect');
@@ -160,8 +155,7 @@ function createOutage(context: Context, settings: Settings, revision: string) {
     allows: (line: string): boolean => {
       const number = /^dial pod-(\d+)/.exec(line)?.[1];
       if (number === undefined) return true;
-      const delay = reconnectSeconds[Number(number) - 1] ?? 0;
-      return secondsSinceEnd() >= Math.min(delay, maxDelaySeconds);
+      return secondsSinceEnd() >= (reconnectSeconds[Number(number) - 1] ?? 0);
     },
   };
 }
