@@ -53,7 +53,7 @@ const atRest: ReloadPolicyStatus = {
   ...healthy,
   ...commonStatus,
   conditions: [ready, { ...ready, type: 'Protected', reason: 'Protected' }],
-  pods: { ...counts, confirmed: 0 },
+  pods: { ...counts, confirmed: 0, told: 4 },
   quarantined: [
     {
       revision: CANDIDATE,

@@ -299,9 +299,8 @@ export function warnOfUnconfirmed(policy: ReloadPolicy): readonly string[] {
  * checked, or if no pod is unconfirmed.
  */
 export function describeUnproved(policy: ReloadPolicy): string | null {
-  // An older operator does not write `told`.
-  const { applied = 0, confirmed = 0, told = applied - confirmed } = policy.status?.pods ?? {};
-  if (confirmsEdits(policy.spec.handle) || told <= 0) return null;
+  const told = policy.status?.pods?.told ?? 0;
+  if (confirmsEdits(policy.spec.handle) || told === 0) return null;
   return `${told} told, 0 proved: ${adviseVerify(policy)}`;
 }
 

@@ -121,7 +121,7 @@ for (const [status, versions, kind, why] of [
     assert.equal(judgeProgress(policyWith(status), versions).kind, kind));
 
 /** Three pods have the new files, but no app has confirmed that it reloaded them. */
-const applied = { ...counts, applied: 3, confirmed: 0 };
+const applied = { ...counts, applied: 3, confirmed: 0, told: 3 };
 
 test('a pod that is still starting with the files was not told', () => {
   const pods = { ...counts, applied: 3, confirmed: 2, told: 0 };

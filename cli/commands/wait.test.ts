@@ -166,7 +166,7 @@ test('wait --release reports a failure even if its details cannot be read', asyn
   assert.equal(outcome?.exitCode, 1);
 });
 
-const UNCONFIRMED = aPolicy({ ...DONE.status, pods: { ...counts, confirmed: 0 } }, 'web', {
+const UNCONFIRMED = aPolicy({ ...DONE.status, pods: { ...counts, confirmed: 0, told: 4 } }, 'web', {
   gates: { http: [{ name: 'orders', port: 80, path: '/orders' }] },
 });
 

@@ -16,22 +16,6 @@ import { sayReasons } from '../model/reasons.ts';
 import type { Progress, RevisionAnswer, TargetPod } from '../model/situation.ts';
 import { buildStatus as build, progressOf, type StatusFacts } from './policy-status.ts';
 
-const OLD_REFUSAL = { reload: 'web-retry', refused: 'the policy is paused' };
-for (const [stored, lastAnswer, what] of [
-  [
-    { request: 'web-undo', refusal: OLD_REFUSAL },
-    { reload: 'web-undo', refused: null },
-    'accepted',
-  ],
-  [{ refusal: OLD_REFUSAL }, OLD_REFUSAL, 'refused'],
-] as const)
-  test(`a request that an older operator has ${what} keeps its answer`, () => {
-    const progress = progressOf({ rollout: 1, memory: { progress: stored } });
-    assert.ok(progress);
-    const rewritten = buildStatus({ ...EMPTY_FACTS, progress }, undefined);
-    assert.deepEqual(rewritten.memory?.progress, { lastAnswer });
-  });
-
 test('the fullest status of two sources is under 16 KiB', () => {
   const status = fullStatus();
   assert.deepEqual(ReloadPolicyStatus.parse(status), status);

@@ -263,10 +263,7 @@ export const REASONS_MAX = 8;
 
 /** The fields of `Progress` that are not public. */
 export function rememberedIn(status: ReloadPolicyStatus | undefined): Omit<Progress, Public> {
-  const { request, refusal, ...stored } = status?.memory?.progress ?? {};
-  // An older operator has stored `request` and `refusal`. Only an accepted request can apply twice.
-  const lastAnswer = request ? { reload: request, refused: null } : (refusal ?? null);
-  const { failed, ...remembered } = { ...INITIAL_PROGRESS, lastAnswer, ...stored };
+  const { failed, ...remembered } = { ...INITIAL_PROGRESS, ...status?.memory?.progress };
   return { ...remembered, failed: failed && { ...failed, reason: readFailure(failed.reason) } };
 }
 type Public =

@@ -168,12 +168,6 @@ type NetworkProbe = { readonly port: number; readonly timeoutMs: number } & (
     }
 );
 
-/**
- * The first sidecars close their stream if `probes` has another kind than these. So a list with
- * another kind travels whole in the field `newerProbes`, which they ignore.
- */
-export const FIRST_PROBE_KINDS = ['tcp', 'http', 'https'] as const;
-
 /** May follow an ack that came before the reload ended: all `Assign.probes` have passed since. */
 export type Serving = { readonly type: 'serving'; readonly content: string };
 

@@ -56,12 +56,3 @@ test('the common fields of a wave are encoded once, and are not kept afterwards'
   encode({ ...FIRST, handle });
   assert.equal(encodings, 2);
 });
-
-test('a sidecar that knows no gRPC probe sees none of the probes of such a pod', () => {
-  const probes = [
-    ...(OTHER_VALUES.probes ?? []),
-    { kind: 'grpc', port: 90, timeoutMs: 1_000, service: '' } as const,
-  ];
-  const frame = createAssignmentEncoder()({ ...FIRST, probes });
-  assert.deepEqual(JSON.parse(frame.toString()), { ...FIRST, newerProbes: probes });
-});

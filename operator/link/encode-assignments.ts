@@ -3,7 +3,7 @@
  * encoded once.
  */
 
-import { type Assign, FIRST_PROBE_KINDS } from '../../lib/protocol/protocol.ts';
+import type { Assign } from '../../lib/protocol/protocol.ts';
 
 /** Returns the frame as UTF-8. The values in `assign` must not change afterwards. */
 export type EncodeAssignment = (assign: Assign) => Buffer;
@@ -15,23 +15,13 @@ export function createAssignmentEncoder(): EncodeAssignment {
     // The bytes of a Secret must not stay here after the wave was sent.
     if (last === null) queueMicrotask(() => (last = null));
     if (last === null || !sharesFields(assign, last.assign) || !sharesFields(last.assign, assign)) {
-      const common = JSON.stringify({
-        ...assign,
-        ...placeProbes(assign),
-        epoch: undefined,
-        containerId: undefined,
-      });
+      const common = JSON.stringify({ ...assign, epoch: undefined, containerId: undefined });
       last = { assign, tail: Buffer.from(common.slice(1)) };
     }
     const { epoch, containerId } = assign;
     const head = `{"epoch":[${epoch[0]},${epoch[1]}],"containerId":${JSON.stringify(containerId)},`;
     return Buffer.concat([Buffer.from(head), last.tail]);
   };
-}
-
-function placeProbes({ probes = [] }: Assign): object {
-  const suitsAll = probes.every(({ kind }) => FIRST_PROBE_KINDS.some((it) => it === kind));
-  return suitsAll ? {} : { probes: undefined, newerProbes: probes };
 }
 
 /** Whether `other` has each common field of `assign`. Objects are compared by identity. */

@@ -50,9 +50,8 @@ for (const handle of [
     );
   });
 
-test('newer probes are repeated only if the sidecar knows all their kinds', () => {
-  const parse = (newerProbes: object) =>
-    parseOperatorFrame(JSON.stringify({ ...good, newerProbes }));
+test('probes are repeated only if the sidecar knows all their kinds', () => {
+  const parse = (probes: object) => parseOperatorFrame(JSON.stringify({ ...good, probes }));
   const probes = [{ kind: 'grpc', port: 90, timeoutMs: 1_000, service: 'shop' }];
   assert.deepEqual(parse(probes), { ...good, probes });
   assert.deepEqual(parse([...probes, { kind: 'magic' }]), good);

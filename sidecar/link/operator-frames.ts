@@ -10,7 +10,6 @@ import {
   type Check,
   contentOf,
   type Epoch,
-  FIRST_PROBE_KINDS,
   type FileEntry,
   type FromOperator,
   type GateQuestion,
@@ -104,7 +103,7 @@ function readAssign(frame: Fields): Assign {
     appRuns: frame['appRuns'] !== false,
     ...(frame['isYetToBeReady'] === true && { isYetToBeReady: true }),
     ...(frame['isGoingBack'] === true && { isGoingBack: true }),
-    ...readProbes(frame['probes'] ?? frame['newerProbes']),
+    ...readProbes(frame['probes']),
   };
 }
 
@@ -117,7 +116,7 @@ function readProbes(value: unknown): Pick<Assign, 'probes'> {
 
 function readProbe(value: unknown): ProbeRequest | null {
   const fields = object(value, 'probe');
-  const kind = ([...FIRST_PROBE_KINDS, 'grpc', 'exec'] as const).find(
+  const kind = (['tcp', 'http', 'https', 'grpc', 'exec'] as const).find(
     (it) => it === fields['kind'],
   );
   if (kind === undefined) return null;

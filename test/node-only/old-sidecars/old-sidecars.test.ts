@@ -1,6 +1,6 @@
 /**
  * Checks that the operator still works with older sidecars, which may run for months. Each version
- * has a file of recorded frames, such as `0.1.0.json`. Never edit the file of a released version.
+ * has a file of recorded frames, named for its tag or commit. Never edit such a file.
  *
  * If a test fails here, pods with that sidecar would lose their stream or refuse every edit. Keep
  * the field, or raise PROTOCOL_VERSION and say so in the changelog.
@@ -18,7 +18,7 @@ import { aLink, anAssignment } from '../../../operator/link/testing/a-link.ts';
 type Recorded = {
   /** Frames that the sidecar sent, and that the operator accepted. */
   readonly says: readonly object[];
-  /** Frames that it received after its first hello, for this test's assignment and question. */
+  /** What it read from the frames after its first hello: this test's assignment and question. */
   readonly hears: readonly object[];
   /** Policy handles, each with the form in which the sidecar received it. */
   readonly handles: readonly { readonly policy: object; readonly told: object }[];
@@ -43,11 +43,8 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
     link.lead(7);
     link.trust('a CA');
     const conf = Buffer.from('listen 8080;');
-    const assignment = anAssignment(
-      'r2',
-      { conf },
-      { enclosed: { [sha256Of('r2', conf)]: conf.toString('base64') } },
-    );
+    const { enclosed, probes, isYetToBeReady } = hears[1] as Assign;
+    const assignment = anAssignment('r2', { conf }, { enclosed, probes, isYetToBeReady });
     link.assign('1', assignment, () => conf);
     const sidecar = await join('1', says[0] as Partial<Hello>);
     const ended = sidecar.closed.then(({ says: message }) =>
@@ -80,8 +77,4 @@ for (const file of globSync('*.json', { cwd: import.meta.dirname })) {
         told,
       );
   });
-}
-
-function sha256Of(revision: string, conf: Buffer): string {
-  return (anAssignment(revision, { conf }).files as Assign['files'])[0]?.sha256 ?? '';
 }
