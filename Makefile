@@ -83,5 +83,5 @@ demo-fleet:
 	@hack/make/demo-fleet.sh
 
 # `make twin` is a likely guess.
-$(basename $(notdir $(wildcard hack/suites/*.sh))):
+$(shell awk '$$3 ~ /^(packages|cluster|go)$$/ && /^[a-z]/ { print $$2 }' hack/make/suites.sh):
 	@hack/make/suite.sh --hint $@

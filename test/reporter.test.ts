@@ -71,7 +71,7 @@ test('each tier prints one line, later tiers run after a failure, and the log ha
   }))
     writeFileSync(join(folder, `${name}.mjs`), `import { test } from 'node:test';\n${text}`);
   const script = `. hack/make/lib.sh; cd "$1"; . "$ROOT/hack/make/tiers.sh"; begin_tiers sample
-    red() { node_test red.mjs; }; green() { node_test green.mjs; }
+    tier_red() { node_test red.mjs; }; tier_green() { node_test green.mjs; }
     tier red || tier green`;
   const { status, stdout } = spawnSync('bash', ['-c', script, 'bash', folder], {
     env: { PATH: `${dirname(process.execPath)}:${process.env['PATH']}`, HOME: folder },

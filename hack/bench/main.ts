@@ -12,7 +12,7 @@
  * NODE_FLAGS='--max-semi-space-size=2' for the operator. `writes`, `scale`, `tenants`, `link`,
  * `dashboard` and `plugin` need their own control plane. `rollout`, `start`, `releases`, `upgrade`,
  * `failover`, `webhook`, `external`, `shared`, `peers` and `idle` need a whole cluster.
- * hack/suites/bench.sh starts both. The exit code is 1 if a benchmark throws, or a count exceeds
+ * hack/bench/run.sh starts both. The exit code is 1 if a benchmark throws, or a count exceeds
  * its promised limit. Times never change the exit code. dist/bench/measurements.md has the last
  * result of each benchmark, as the table of docs/operations/measurements.md.
  */

@@ -20,7 +20,7 @@ const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const WARM_UP_CREATES = 300;
 const PROMISED_MS = 10;
 const OPT_OUT = { 'fleetreload.dev/inject': 'false' };
-/** hack/suites/bench.sh makes the API server send its spans to this socket, every 5 s. */
+/** hack/bench/run.sh makes the API server send its spans to this socket, every 5 s. */
 const SPANS_SOCKET = 'dist/bench/spans.sock';
 const SPAN_FLUSH_MS = 6_000;
 

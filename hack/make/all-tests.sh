@@ -29,40 +29,51 @@ if [ -n "${TIMINGS:-}" ]; then
   cluster_fresh test
   progress 'installing the operator' node test/support/install-shared.ts --patient
   # These stories mostly wait.
-  SIDE_BY_SIDE=--test-concurrency=$((4 * JOBS)) tiers promises
+  FILES_AT_ONCE=$((4 * JOBS)) tier shared-operator promises || failed=1
   exit $failed
 fi
 
+# The README's story installs the operator and stops it. Its cluster ends with it, because even an idle one takes CPU time from the other tests.
+# shellcheck disable=SC2317 # start_job calls it
+readme_story() {
+  run_tier own-cluster readme || return
+  cluster_end readme &>/dev/null || true
+}
+
 binaries
-start_tier local_story
+start_tier api-server local
 begin_coverage
-tiers units simulations
+tier node || failed=1
+tier own-process simulation || failed=1
 report_coverage || failed=1
-finish_tier local_story || failed=1
-tiers local_api
+finish_tier api-server || failed=1
+tier api-server api || failed=1
 trade_memory_for_cpu
 cluster_fresh readme test
-# The README's story mostly waits for two real bakes.
-start_tier readme
-tiers fuzz
+# That story mostly waits for two real bakes.
+start_job own-cluster readme_story
+tier own-process fuzz || failed=1
 cluster_env test
-tiers api
+tier own-cluster api || failed=1
 # The stories of e2e need the chart's own Lease and failure policy.
 values=(--patient)
 [ -z "$extended" ] || values=()
 progress 'installing the operator' node test/support/install-shared.ts "${values[@]}"
-tiers promises
-[ -n "$extended" ] || tiers new_operator
-finish_tier readme || failed=1
+tier shared-operator promises || failed=1
+# Promise I7 is about a new operator, so its one story cannot run beside the others.
+[ -n "$extended" ] || tier shared-operator disruptive/new-operator || failed=1
+finish_tier own-cluster || failed=1
 cluster_fresh package
-tiers package
+tier own-cluster package || failed=1
 cluster_end package
 [ -n "$extended" ] || exit $failed
 cluster_env test
 
 for tool in gitops oldest; do progress "building test/cluster/go/$tool" test/cluster/go-tool.sh --build $tool; done
-tiers e2e matrix hygiene slow
-# Tests that change or kill the operator or the API server get a cluster of their own.
+for tests in e2e matrix; do tier shared-operator $tests || failed=1; done
+# The tests in hygiene/ look through all that the stories before them have left on the cluster.
+tier own-cluster hygiene || failed=1
+tier own-process slow || failed=1
 cluster_fresh test
-tiers integration disruptive hygiene
+for tests in integration disruptive hygiene; do tier own-cluster $tests || failed=1; done
 exit $failed

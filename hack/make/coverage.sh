@@ -1,5 +1,5 @@
 #!/bin/bash
-# coverage.sh: the tier `units`, and a report of the product's code that it ran.
+# coverage.sh: the tier `node`, and a report of the product's code that it ran.
 # ONLY=lib/text measures one folder, with only its own tests.
 . "$(dirname "$0")/lib.sh"
 needs packages
@@ -15,6 +15,6 @@ fi
 begin_tiers coverage
 begin_coverage
 failed=0
-tiers units
+tier node || failed=1
 report_coverage || failed=1
 exit $failed

@@ -12,33 +12,35 @@ begin_tiers test
 failed=0
 
 if [ "$(uname -s)" != Linux ]; then
-  for name in local_api rollouts; do skip_tier $name 'these tiers need Linux'; done
-  tiers units fuzz
+  for name in api-server shared-operator; do skip_tier $name 'these tiers need Linux'; done
+  tier node || failed=1
+  tier own-process fuzz || failed=1
   exit $failed
 fi
 
 # The set-up and the rollouts mostly wait, so the tiers that compute run beside them.
-start_tier units
+start_tier node
 trade_memory_for_cpu
 if ! binaries; then
-  for name in local_api rollouts; do skip_tier $name 'Kubernetes could not be fetched, which fails this run'; done
-  finish_tier units || true
-  tiers fuzz
+  for name in api-server shared-operator; do skip_tier $name 'Kubernetes could not be fetched, which fails this run'; done
+  finish_tier node || true
+  tier own-process fuzz || true
   exit 1
 fi
 if needs cluster 2>/dev/null; then
   cluster_fresh test
   progress 'installing the operator' node test/support/install-shared.ts --patient
-  stories=rollouts
+  # A good edit, a rollback and a pause, with and without a sidecar.
+  stories=(shared-operator promises/{default-probes,outcomes,restart-smallest})
 else
-  skip_tier rollouts 'real pods need the embedded cluster, and `make cluster` says why it cannot run here'
-  stories=local_story
+  skip_tier shared-operator 'real pods need the embedded cluster, and `make cluster` says why it cannot run here'
+  stories=(api-server local)
 fi
-start_tier $stories
-finish_tier units || failed=1
+start_tier "${stories[@]}"
+finish_tier node || failed=1
 # The tests of the API leave a core free.
-start_tier fuzz
-tiers local_api
-finish_tier fuzz || failed=1
-finish_tier $stories || failed=1
+start_tier own-process fuzz
+tier api-server api || failed=1
+finish_tier own-process || failed=1
+finish_tier "${stories[0]}" || failed=1
 exit $failed

@@ -1,4 +1,5 @@
-# tiers.sh: the tiers of tests, each as a call of `node --test`. Sourced, in the project's root. CONTRIBUTING.md says what belongs into which tier.
+# tiers.sh: the five tiers of tests, which are at the end of this file. Sourced, in the project's root.
+# A tier is named for what its tests need. CONTRIBUTING.md says which tests belong to it.
 
 # begin_tests: from now on the script ends with the failures and the counts of all tiers.
 begin_tests() {
@@ -19,12 +20,12 @@ begin_tiers() {
 # JOBS: the cores that the tests use. More than four do not help: all stories share one kubelet and one operator.
 JOBS=${JOBS:-$(node -p 'Math.min(4, os.availableParallelism())')}
 
-# tier NAME: runs the function NAME. It shows the progress, and then one line with the result.
+# tier NAME [TESTS...]: runs tests of a tier, as in `tier shared-operator promises`. It shows the progress, and then one line with the result.
 tier() {
   local failed=0
-  start_clock "$1" count_tests "$TEST_LOG" "$(wc -l <"$TEST_LOG")"
+  start_clock "$*" count_tests "$TEST_LOG" "$(wc -l <"$TEST_LOG")"
   # Without the subshell, Ctrl-C would print the closing lines into the log.
-  (run_tier "$1") >>"$TEST_LOG" 2>&1 </dev/null || failed=1
+  (run_tier "$@") >>"$TEST_LOG" 2>&1 </dev/null || failed=1
   stop_clock
   tail -n 1 "$TEST_LOG"
   return $failed
@@ -32,16 +33,11 @@ tier() {
 run_tier() {
   local began=$SECONDS failed=0 mark=✔
   # A tier can run twice, and each run has its own counts.
-  local -x TEST_TIER="$1 $began"
-  printf '\n── %s\n' "$1"
-  "$1" || failed=1 mark=✖
-  printf '\n%s %s: %s (%s)\n' $mark "$1" "$(node test/reporter.ts "$TEST_TIER")" "$(passed $((SECONDS - began)))"
+  local -x TEST_TIER="$* $began"
+  printf '\n── %s\n' "$*"
+  "tier_${1//-/_}" "${@:2}" || failed=1 mark=✖
+  printf '\n%s %s: %s (%s)\n' $mark "$*" "$(node test/reporter.ts "$TEST_TIER")" "$(passed $((SECONDS - began)))"
   return $failed
-}
-# tiers NAME...: runs them one after another, and sets the caller's `failed` if one fails.
-tiers() {
-  local name
-  for name; do tier "$name" || failed=1; done
 }
 # count_tests LOG LINES: the tests that have passed, after the first LINES of the log.
 count_tests() { awk -v from="$2" 'NR > from && $1 == "✔" { n++ } END { print "(" n + 0 " passed so far)" }' "$1"; }
@@ -49,8 +45,8 @@ count_tests() { awk -v from="$2" 'NR > from && $1 == "✔" { n++ } END { print "
 # skip_tier NAME REASON: lists a tier as left out in the closing lines.
 skip_tier() { printf '{"kind":"skip","title":"%s","reason":"%s"}\n' "$1" "$2" >>"$TEST_RESULTS"; }
 
-# start_tier NAME: runs a tier in the background, with a log of its own. `finish_tier NAME` waits for it.
-start_tier() { start_job "$1" run_tier "$1"; }
+# start_tier NAME [TESTS...]: the same as `tier`, but in the background and with its own log. `finish_tier NAME` waits for it.
+start_tier() { start_job "$1" run_tier "$@"; }
 finish_tier() {
   local failed=0
   start_clock "$1" count_tests "${JOB_LOGS[$1]}" 0
@@ -113,7 +109,7 @@ select_files() {
   read -ra FILES <<<"$(tr '\n' ' ' <<<"$portable")"
 }
 
-# begin_coverage: from now on the tier `units` records which code it runs. Other tiers never do, because some measure memory.
+# begin_coverage: from now on the tier `node` records which code it runs. Other tiers never do, because some measure memory.
 begin_coverage() {
   COVERAGE_DATA=$(mktemp -d)
   on_exit "rm -rf '$COVERAGE_DATA'"
@@ -125,10 +121,44 @@ report_coverage() {
     echo 'The coverage of each file is in dist/coverage/index.html.'
 }
 
+# one_by_one FILE...: each file gets its own run, so the limit for a hang applies to each file, and a hang does not end the others.
+one_by_one() {
+  local file failed=0
+  # Without this, Ctrl-C would only skip to the next file.
+  trap 'exit 130' INT TERM HUP
+  for file; do node_test "$file" || failed=1; done
+  return $failed
+}
+
+# side_by_side COUNT ARG... FILE...: one run, with COUNT files at once. The limit for a hang grows with the number of files.
+side_by_side() { HANG_MINUTES=$((HANG_MINUTES + 5 * $# / $1)) node_test --test-concurrency="$1" "${@:2}"; }
+
+# run_stories TESTS...: each of TESTS is a folder in test/on-cluster, or a file there, such as disruptive/killed.
+# GLOBAL_SETUP is a file that Node runs before and after all of them.
+run_stories() {
+  local tests file files=() alone=() at_once failed=0
+  case ${1%%/*} in
+    api | integration | promises) at_once=${FILES_AT_ONCE:-$((JOBS + 1))} ;;
+    e2e) at_once=$((2 * JOBS)) ;;
+    *) at_once=1 ;;
+  esac
+  for tests; do
+    [[ $tests == */* ]] || tests+='/*'
+    for file in test/on-cluster/$tests.test.ts; do
+      # `account` installs the chart's admission policies for all namespaces.
+      if [[ $at_once = 1 || $file == */integration/account.test.ts ]]; then alone+=("$file"); else files+=("$file"); fi
+    done
+  done
+  [ ${#files[@]} = 0 ] || side_by_side "$at_once" ${GLOBAL_SETUP:+"--test-global-setup=$GLOBAL_SETUP"} "${files[@]}" || failed=1
+  one_by_one "${alone[@]}" || failed=1
+  return $failed
+}
+
 PROGRAMS_WITH_TESTS='crds,lib,operator,sidecar,external,cli,hack'
 
-# Most unit tests take less time than a process needs to start, so many files share a process. Many tests wait, so each core gets two processes.
-units() {
+# node: needs only Node.js. Most of these tests take less time than a process needs to start, so many files share a process.
+# Many tests wait, so each core gets two processes.
+tier_node() {
   local shards=$((2 * JOBS)) shard pids=() failed=0 name='!(*.memory|*.slow).test.ts'
   select_files "{$PROGRAMS_WITH_TESTS}/**/$name" "test/$name" \
     "test/node-only/{fake-cluster,old-sidecars,outages,scenarios}/**/$name" "test/{support,on-cluster/twin,third-party/apps}/**/$name"
@@ -142,47 +172,30 @@ units() {
   for shard in "${pids[@]}"; do wait "$shard" || failed=1; done
   return $failed
 }
+
 # The simulations create short-lived objects all the time, which a large young heap makes cheap.
 SIMULATION_HEAP=(--min-semi-space-size=64 --max-semi-space-size=64)
-# All files start at once, so that no long one is left alone at the end.
-simulations() { node_test "${SIMULATION_HEAP[@]}" --test-concurrency=8 'test/node-only/simulation/*.test.ts'; }
-# These keep a core busy, measure memory or take 10 s and more: each file has a process of its own.
-fuzz() {
-  select_files 'test/node-only/fuzz/*.test.ts'
-  node_test --test-concurrency="$JOBS" "${FILES[@]}"
-}
-slow() { node_test --test-concurrency="$JOBS" "{$PROGRAMS_WITH_TESTS,test}/**/*.{slow,memory}.test.ts"; }
 
-# The tiers below need a cluster. `api` needs one without our chart.
-SIDE_BY_SIDE=--test-concurrency=$((JOBS + 1))
-api() { node_test $SIDE_BY_SIDE 'test/on-cluster/api/**/*.test.ts'; }
-# These stories share one install of the operator. OPERATOR=shared makes each attempt to change or kill it an error.
-promises() { OPERATOR=shared node_test $SIDE_BY_SIDE 'test/on-cluster/promises/**/*.test.ts'; }
-# The part of the promises that `make test` runs: a good edit, a rollback and a pause, with and without a sidecar.
-rollouts() { OPERATOR=shared node_test $SIDE_BY_SIDE test/on-cluster/promises/{default-probes,outcomes,restart-smallest}.test.ts; }
-e2e() { OPERATOR=shared node_test --test-concurrency=$((2 * JOBS)) 'test/on-cluster/e2e/**/*.test.ts'; }
-matrix() { OPERATOR=shared node_test test/on-cluster/matrix/matrix.test.ts; }
-# `account` installs the chart's admission policies for all namespaces, so it runs alone.
-integration() {
-  local failed=0
-  node_test $SIDE_BY_SIDE 'test/on-cluster/integration/!(account).test.ts' || failed=1
-  node_test test/on-cluster/integration/account.test.ts && return $failed
+# own-process simulation|fuzz|slow: needs a process for each file. These tests keep a core busy, measure memory, or take 10 s and more.
+tier_own_process() {
+  case $1 in
+    # All files start at once, so that no long one is left alone at the end.
+    simulation) node_test "${SIMULATION_HEAP[@]}" --test-concurrency=8 'test/node-only/simulation/*.test.ts' ;;
+    fuzz) select_files 'test/node-only/fuzz/*.test.ts' && node_test --test-concurrency="$JOBS" "${FILES[@]}" ;;
+    slow) node_test --test-concurrency="$JOBS" "{$PROGRAMS_WITH_TESTS,test}/**/*.{slow,memory}.test.ts" ;;
+    *) return 2 ;;
+  esac
 }
-disruptive() { node_test --test-concurrency=1 'test/on-cluster/disruptive/**/*.test.ts'; }
-# Promise I7 is about a new operator, so its one story cannot run beside others.
-new_operator() { OPERATOR=shared node_test test/on-cluster/disruptive/new-operator.test.ts; }
-# This story installs the operator and stops it, so it needs a cluster of its own.
-# That cluster ends with the story, because even an idle one takes CPU time from the other tiers.
-readme() { node_test test/on-cluster/readme/readme.test.ts && cluster_end readme; }
-# This story installs the npm package, and from it the operator, so it needs an empty cluster.
-package() { node_test test/on-cluster/package/package.test.ts; }
-# These look through all that the stories before them have left on the cluster.
-hygiene() { node_test --test-concurrency=1 'test/on-cluster/hygiene/**/*.test.ts'; }
 
-# These two need Linux and no root: see hack/local. Each starts and ends a control plane of its own, so it can run beside any tier.
-local_api() (
-  local_env && node_test --test-global-setup=./test/on-cluster/local/global-setup.ts $SIDE_BY_SIDE 'test/on-cluster/api/**/*.test.ts'
+# api-server api|local: needs Linux, and no root: see hack/local. It starts and ends its own control plane, so it can run beside any tier.
+tier_api_server() (
+  # The story in local/ starts its control plane itself.
+  [ "$1" = local ] || GLOBAL_SETUP=./test/on-cluster/local/global-setup.ts
+  local_env && run_stories "$@"
 )
-local_story() (
-  local_env && node_test test/on-cluster/local/rollout.test.ts
-)
+
+# shared-operator TESTS...: needs a cluster with the operator, which the stories share. Each attempt to change or kill it is an error.
+tier_shared_operator() { OPERATOR=shared run_stories "$@"; }
+
+# own-cluster TESTS...: needs a cluster on which nothing else runs meanwhile. These tests may install, change or kill the operator.
+tier_own_cluster() { run_stories "$@"; }

@@ -7,5 +7,7 @@ cd "$ROOT"
 . hack/make/tiers.sh
 begin_tiers unit
 failed=0
-tiers units fuzz simulations
+tier node || failed=1
+tier own-process fuzz || failed=1
+tier own-process simulation || failed=1
 exit $failed

@@ -80,7 +80,7 @@ async function removeNamespaces({ namespace, cluster: { kube }, operator }: Stag
   for (const name of items
     .map(({ metadata }) => metadata.name)
     .filter((it) => `${it}-`.startsWith(`${namespace}-`))) {
-    // The tier `hygiene` searches these for the bytes of Secrets.
+    // The tests in test/on-cluster/hygiene search these for the bytes of Secrets.
     if (process.env['HYGIENE'] !== undefined) await keepNamespaceText(name, operator);
     await kube.remove(`/api/v1/namespaces/${name}`).catch(() => {});
   }

@@ -1,6 +1,6 @@
 /**
  * The operator changes its version during rollouts, with the chart's default values and without
- * `--force-conflicts`. OLDER_CHART is the chart of an older commit: see hack/suites/upgrade.sh.
+ * `--force-conflicts`. OLDER_CHART is the chart of an older commit: see hack/make/suites.sh.
  */
 
 import assert from 'node:assert/strict';

@@ -1,6 +1,5 @@
 #!/bin/bash
-## Measure the figures of docs/operations/measurements.md (ONLY=plan)
-# bench.sh: measures the figures of docs/operations/measurements.md. ONLY="plan link" picks benchmarks. KEEP=1 keeps the last cluster.
+# run.sh: measures the figures of docs/operations/measurements.md. ONLY="plan link" picks benchmarks. KEEP=1 keeps the last cluster.
 # With BASELINE=folder, `link` and `plugin` also measure that checkout.
 # The table is left in dist/bench/measurements.md. `peers` needs Go, to build Stakater Reloader.
 . "$(dirname "$0")/../make/lib.sh"
