@@ -1,11 +1,11 @@
 /** Finds out which pod a connecting sidecar belongs to, from its ServiceAccount token. */
 
 import { hash } from 'node:crypto';
+import { decodeJwt } from 'jose';
 import { z } from 'zod';
 import { createBucket, createExpiring } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
-import { parseJson } from '../../lib/text/json.ts';
 import type { Counters } from './counters.ts';
 import type { AuthResult, LinkPod, Review } from './token-review.ts';
 import { type SignatureOptions, withSignatureCheck } from './token-signatures.ts';
@@ -149,16 +149,16 @@ const claimsSchema = z.object({
 
 /** Null if the token does not look like one that the API server makes. */
 export function claimsOf(token: string): Claims | null {
-  const parsed = claimsSchema.safeParse(
-    parseJson(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString('utf8')),
-  );
-  if (!parsed.success) return null;
-  const { aud, exp, 'kubernetes.io': kubernetes } = parsed.data;
-  return {
-    forUs: [aud].flat().includes(AUDIENCE),
-    expiresAt: exp * 1000,
-    podUid: kubernetes?.pod?.uid ?? null,
-  };
+  try {
+    const { aud, exp, 'kubernetes.io': kubernetes } = claimsSchema.parse(decodeJwt(token));
+    return {
+      forUs: [aud].flat().includes(AUDIENCE),
+      expiresAt: exp * 1000,
+      podUid: kubernetes?.pod?.uid ?? null,
+    };
+  } catch {
+    return null;
+  }
 }
 
 /**

@@ -33,6 +33,10 @@ for (const [what, token] of Object.entries({
   'is forged': aToken({ key: FORGERS_KEY }),
   'is unsigned': aToken().replace(/[^.]+$/, ''),
   'has a stray character': `${aToken()}~`,
+  'has a padded signature': `${aToken()}==`,
+  'names another algorithm': aToken({ header: { alg: 'HS256' } }),
+  'names no key': aToken({ header: { kid: undefined } }),
+  'never expires': aToken({ claims: { exp: undefined } }),
   'has a key that no review vouched for': aToken({ alg: 'RS256' }),
   'has another issuer': aToken({ claims: { iss: 'other' } }),
   'has another audience': aToken({ claims: { aud: ['other'] } }),
@@ -81,6 +85,7 @@ type TokenOptions = {
   readonly key?: typeof FORGERS_KEY;
   readonly uid?: string;
   readonly account?: string;
+  readonly header?: object;
   readonly claims?: object;
 };
 
@@ -99,7 +104,7 @@ function aToken(options: TokenOptions = {}): string {
     'kubernetes.io': bound,
     ...options.claims,
   };
-  const signed = [{ alg, kid: alg }, claims]
+  const signed = [{ alg, kid: alg, ...options.header }, claims]
     .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
     .join('.');
   const signature = sign('sha256', Buffer.from(signed), { key, dsaEncoding: 'ieee-p1363' });

@@ -5,14 +5,20 @@
  * See docs/design/decisions/0027-many-sidecars-share-the-work.md.
  */
 
-import { createPublicKey, type KeyObject, verify } from 'node:crypto';
+import {
+  createLocalJWKSet,
+  decodeJwt,
+  decodeProtectedHeader,
+  type JSONWebKeySet,
+  type JWTVerifyGetKey,
+  jwtVerify,
+} from 'jose';
 import { z } from 'zod';
 import type { Kube } from '../../lib/kube/client.ts';
 import { createExpiring, createReadCache } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { AUDIENCE } from '../../lib/protocol/protocol.ts';
-import { parseJson } from '../../lib/text/json.ts';
-import type { Review } from './token-review.ts';
+import type { LinkPod, Review } from './token-review.ts';
 
 export type SignatureOptions = {
   readonly review: Review;
@@ -40,23 +46,24 @@ const MAX_VOUCHED = 10_000;
 /** Wraps `review`. A signature can only accept a token: in any doubt, the API server decides. */
 export function withSignatureCheck({ review, readKeys, isAlive, clock }: SignatureOptions): Review {
   const vouched = createExpiring<true>(MAX_VOUCHED, clock.now);
-  const cachedKeys = createReadCache<PublicKeys>(1, VOUCH_MS, clock.now);
-  let keys: PublicKeys = new Map();
+  const noKeys = createLocalJWKSet({ keys: [] });
+  const cachedKeys = createReadCache<JWTVerifyGetKey>(1, VOUCH_MS, clock.now);
+  let keys: JWTVerifyGetKey = noKeys;
 
   /** Nobody waits for this, so a server that does not serve its keys delays no sidecar. */
   const refreshKeys = async () => {
     keys = await cachedKeys(KEYS_PATH, () =>
       readKeys()
-        .then(parseKeys)
-        .catch(() => new Map()),
+        .then((json) => createLocalJWKSet(json as JSONWebKeySet))
+        .catch(() => noKeys),
     );
   };
 
   return async (text) => {
-    const token = parseToken(text, clock.now());
+    const token = readToken(text);
     if (token === null) return await review(text);
-    const { origin, pod, keyId } = token;
-    if (vouched.get(origin) && isAlive(pod.uid) && isSignedBy(text, keys.get(keyId)))
+    const { origin, pod } = token;
+    if (vouched.get(origin) && isAlive(pod.uid) && (await isValid(text, keys, clock.now())))
       return { kind: 'pod', pod };
 
     const answer = await review(text);
@@ -67,32 +74,8 @@ export function withSignatureCheck({ review, readKeys, isAlive, clock }: Signatu
   };
 }
 
-/** By key id. */
-type PublicKeys = ReadonlyMap<string, KeyObject>;
-
-const keySetSchema = z.object({
-  keys: z.array(z.looseObject({ kid: z.string(), kty: z.string() })),
-});
-
-function parseKeys(json: unknown): PublicKeys {
-  const keys = keySetSchema.parse(json).keys.filter(({ kty }) => kty === 'RSA' || kty === 'EC');
-  return new Map(keys.map((key) => [key.kid, importKey(key)]));
-}
-
-/**
- * An ECDSA signature in a token has this encoding. `verify` also takes the option from the key
- * itself, and is then a third quicker. If a later Node ignores it, those tokens are reviewed.
- */
-function importKey(key: z.output<typeof keySetSchema>['keys'][number]): KeyObject {
-  return Object.assign(createPublicKey({ key, format: 'jwk' }), { dsaEncoding: 'ieee-p1363' });
-}
-
-const headerSchema = z.object({ alg: z.enum(['RS256', 'ES256']), kid: z.string() });
 const claimsSchema = z.object({
   iss: z.string(),
-  aud: z.array(z.string()),
-  nbf: z.number(),
-  exp: z.number(),
   'kubernetes.io': z.object({
     namespace: z.string(),
     serviceaccount: z.object({ uid: z.string() }),
@@ -101,30 +84,35 @@ const claimsSchema = z.object({
 });
 
 /**
- * Null unless the token claims to be a pod's, for us, and valid now. `origin` is what a review
- * vouches for.
+ * Reads a token, and verifies nothing. Null unless it claims to be a pod's. `origin` is what a
+ * review vouches for.
  */
-function parseToken(text: string, now: number) {
-  const [headerJson, claimsJson] = text
-    .split('.', 2)
-    .map((part) => parseJson(Buffer.from(part, 'base64url').toString('utf8')));
-  const header = headerSchema.safeParse(headerJson).data;
-  const claims = claimsSchema.safeParse(claimsJson).data;
-  if (header === undefined || claims === undefined) return null;
-  const { iss, aud, nbf, exp } = claims;
-  if (!aud.includes(AUDIENCE) || now < nbf * 1000 || now >= exp * 1000) return null;
-  const { namespace, serviceaccount, pod } = claims['kubernetes.io'];
-  const origin = JSON.stringify([namespace, serviceaccount.uid, iss, header.kid]);
-  return { origin, keyId: header.kid, pod: { uid: pod.uid, namespace, name: pod.name } };
+function readToken(text: string): { readonly origin: string; readonly pod: LinkPod } | null {
+  try {
+    const keyId = z.string().parse(decodeProtectedHeader(text).kid);
+    const claims = claimsSchema.parse(decodeJwt(text));
+    const { namespace, serviceaccount, pod } = claims['kubernetes.io'];
+    const origin = JSON.stringify([namespace, serviceaccount.uid, claims.iss, keyId]);
+    return { origin, pod: { uid: pod.uid, namespace, name: pod.name } };
+  } catch {
+    return null;
+  }
 }
 
-/** The key's type selects RSA or ECDSA. The token's own `alg` selects nothing. */
-function isSignedBy(text: string, key: KeyObject | undefined): boolean {
-  if (key === undefined) return false;
-  const at = text.lastIndexOf('.');
-  const signature = Buffer.from(text.slice(at + 1), 'base64url');
-  // Decoding skips stray characters. Such variants of one token could fill the cache of tokens.
-  if (signature.toString('base64url') !== text.slice(at + 1)) return false;
-  const signed = Buffer.from(text.slice(0, at));
-  return verify('sha256', signed, key, signature);
+/** Whether one of the keys has signed the token, and the token is for us and valid now. */
+async function isValid(text: string, keys: JWTVerifyGetKey, now: number): Promise<boolean> {
+  const signature = text.slice(text.lastIndexOf('.') + 1);
+  // Decoding allows padding and spaces. Such variants of one token could fill the cache of tokens.
+  if (Buffer.from(signature, 'base64url').toString('base64url') !== signature) return false;
+  try {
+    await jwtVerify(text, keys, {
+      algorithms: ['RS256', 'ES256'],
+      audience: AUDIENCE,
+      requiredClaims: ['nbf', 'exp'],
+      currentDate: new Date(now),
+    });
+    return true;
+  } catch {
+    return false;
+  }
 }
