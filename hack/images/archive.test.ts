@@ -17,8 +17,8 @@ const IMAGE: Image = {
   dir: '/app',
 };
 
-test('every blob has the digest and the size by which another one names it', () => {
-  const files = untar(archive(IMAGE, LAYER));
+test('every blob has the digest and the size by which another one names it', async () => {
+  const files = await untar(await archive(IMAGE, LAYER));
   const read = (digest: string) => {
     const bytes = files.get(`blobs/${digest.replace(':', '/')}`) ?? assert.fail(`no ${digest}`);
     assert.equal(digestOf(bytes), digest);
@@ -38,22 +38,22 @@ test('every blob has the digest and the size by which another one names it', () 
   assert.deepEqual(config.config.Env, ['PATH=/bin', 'A=1']);
 });
 
-test('for a cluster that has the base, its layer is named and left out', () => {
-  assert.ok(archive(IMAGE, LAYER).includes('the base'));
-  assert.ok(!archive(IMAGE).includes('the base'));
-  assert.ok(archive(IMAGE).includes(IMAGE.base.digest));
+test('for a cluster that has the base, its layer is named and left out', async () => {
+  assert.ok((await archive(IMAGE, LAYER)).includes('the base'));
+  assert.ok(!(await archive(IMAGE)).includes('the base'));
+  assert.ok((await archive(IMAGE)).includes(IMAGE.base.digest));
 });
 
-test('an image of two platforms names one for each, by the digest that a registry gives the whole', () => {
+test('an image of two platforms names one for each, by the digest that a registry gives the whole', async () => {
   const arm: Image = {
     ...IMAGE,
     base: { ...IMAGE.base, architecture: 'arm64', unzipped: `sha256:${'0'.repeat(64)}` },
   };
-  const { bytes, digest } = archiveOfAll([
+  const { bytes, digest } = await archiveOfAll([
     [IMAGE, LAYER],
     [arm, LAYER],
   ]);
-  const files = untar(bytes);
+  const files = await untar(bytes);
   assert.equal(parse<{ manifests: [Blob] }>(files.get('index.json')).manifests[0].digest, digest);
   const read = (name: string) => files.get(`blobs/${name.replace(':', '/')}`);
   const { manifests } = parse<{ manifests: (Blob & { platform: object })[] }>(read(digest));
@@ -70,10 +70,12 @@ test('an image of two platforms names one for each, by the digest that a registr
   assert.equal(rootfs.diff_ids[0], arm.base.unzipped);
 });
 
-test('the same code gives the same bytes, so nothing is imported twice', () => {
+test('the same code gives the same bytes, so nothing is imported twice', async (t) => {
+  const earlier = await archive(IMAGE);
+  t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
   assert.deepEqual(
-    archive(IMAGE),
-    archive({ ...IMAGE, files: [{ path: 'app/app.cjs', bytes: Buffer.from('1;') }] }),
+    earlier,
+    await archive({ ...IMAGE, files: [{ path: 'app/app.cjs', bytes: Buffer.from('1;') }] }),
   );
 });
 
@@ -93,16 +95,16 @@ const ENTRIES = [
   { path: `blobs/sha256/${'0123456789abcdef'.repeat(4)}`, bytes: Buffer.from([0, 1, 2, 255]) },
 ];
 
-test('what is packed is what comes out', () => {
-  const files = untar(tar(ENTRIES));
+test('what is packed is what comes out', async () => {
+  const files = await untar(await tar(ENTRIES));
   assert.deepEqual(
     [...files],
     ENTRIES.map(({ path, bytes }) => [path, bytes]),
   );
 });
 
-test("the machine's tar reads it, with the files readable by all", () => {
-  const listing = execFileSync('tar', ['-tvf', '-'], { input: tar(ENTRIES) })
+test("the machine's tar reads it, with the files readable by all", async () => {
+  const listing = execFileSync('tar', ['-tvf', '-'], { input: await tar(ENTRIES) })
     .toString()
     .trim()
     .split('\n');
@@ -112,9 +114,8 @@ test("the machine's tar reads it, with the files readable by all", () => {
   );
 });
 
-test('a path that ustar cannot hold is refused, not cut', () => {
-  assert.throws(
-    () => tar([{ path: 'x'.repeat(101), bytes: Buffer.alloc(0) }]),
-    /at most 100 bytes/,
-  );
+test('a long path is not cut', async () => {
+  const path = 'x'.repeat(101);
+  const input = await tar([{ path, bytes: Buffer.alloc(0) }]);
+  assert.equal(execFileSync('tar', ['-tf', '-'], { input }).toString(), `${path}\n`);
 });

@@ -14,7 +14,7 @@ import { archive, type Base, untar } from './archive.ts';
 import { bundledFiles, imageOf, PROGRAMS } from './programs.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-const base = readBase(
+const base = await readBase(
   join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'fleet-reload/images/node.tar'),
 );
 
@@ -37,7 +37,7 @@ async function writeImage(
     base,
   );
   const file = join(ROOT, 'dist/images', `${name}.tar`);
-  const bytes = archive(image);
+  const bytes = await archive(image);
   if (existsSync(file) && readFileSync(file).equals(bytes)) return;
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(`${file}.${process.pid}`, bytes);
@@ -51,8 +51,8 @@ type Config = { architecture: string; config: { Env: string[] }; rootfs: { diff_
  * The base is a docker archive of one uncompressed layer, so that the layer's digest is also its
  * diff ID.
  */
-function readBase(file: string): Base {
-  const files = untar(readFileSync(file));
+async function readBase(file: string): Promise<Base> {
+  const files = await untar(readFileSync(file));
   const read = (path: string) => files.get(path) ?? assert.fail(`${file} has no ${path}`);
   const [manifest] = JSON.parse(read('manifest.json').toString()) as [
     { Config: string; Layers: [string] },

@@ -54,7 +54,7 @@ try {
   const digests = await writeImages();
   writeArtifact(
     `fleet-reload-${version}.tgz`,
-    packagedChart(digests, process.env['REGISTRY']),
+    await packagedChart(digests, process.env['REGISTRY']),
     [],
     [],
   );
@@ -83,7 +83,7 @@ async function writeImages(): Promise<{ readonly operator: string; readonly side
     // The name needs a registry. After an import, containerd would look for a bare name under
     // docker.io, and start no container from the image.
     const ref = `${process.env['REGISTRY'] || 'localhost'}/fleet-reload-${name}:${version}`;
-    const builtImage = archiveOfAll(
+    const builtImage = await archiveOfAll(
       bases.map(({ base, bytes }) => [imageOf(PROGRAMS[name], files, ref, base), bytes]),
     );
     const bundled = lookUpNpmComponents(files.flatMap((file) => file.packages));
@@ -155,7 +155,7 @@ async function writePlugins(): Promise<void> {
     };
     const license = { path: 'LICENSE', bytes: Buffer.from(read('LICENSE')) };
     const bytes = gzipSync(
-      tar([
+      await tar([
         program,
         license,
         { path: COMPLETE.path, bytes: Buffer.from(COMPLETE.text), isExecutable: true },

@@ -80,7 +80,7 @@ type Digests = { readonly operator: string; readonly sidecar: string };
  * Packages the chart like `helm package`. The values get the digests of the released images, and
  * their registry if it is known.
  */
-export function packagedChart(digests: Digests, registry?: string): Buffer {
+export async function packagedChart(digests: Digests, registry?: string): Promise<Buffer> {
   const paths = globSync('fleet-reload/**/*.*', { cwd: CHARTS }).toSorted();
   // Helm wants to read Chart.yaml first.
   const entries = paths
@@ -96,7 +96,7 @@ export function packagedChart(digests: Digests, registry?: string): Buffer {
       };
     });
   return gzipSync(
-    tar([
+    await tar([
       ...entries,
       { path: 'fleet-reload/LICENSE', bytes: readFileSync(join(CHARTS, '../LICENSE')) },
     ]),

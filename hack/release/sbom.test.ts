@@ -39,8 +39,10 @@ test('the notes are those of one version, and end before the next', () => {
   );
 });
 
-test('the released chart names its images by digest, and keeps every other value and comment', () => {
-  const files = untar(gunzipSync(packagedChart({ operator: 'sha256:1', sidecar: 'sha256:2' })));
+test('the released chart names its images by digest, and keeps every other value and comment', async () => {
+  const files = await untar(
+    gunzipSync(await packagedChart({ operator: 'sha256:1', sidecar: 'sha256:2' })),
+  );
   const text = files.get('fleet-reload/values.yaml')?.toString() ?? '';
   const { image, sidecar } = parse(text) as { image: unknown; sidecar: { image: unknown } };
   assert.deepEqual(image, {
@@ -58,9 +60,11 @@ test('the released chart names its images by digest, and keeps every other value
   assert.equal([...files.keys()][0], 'fleet-reload/Chart.yaml');
 });
 
-test('a chart that is released for a registry names both images there, and has the licence', () => {
-  const files = untar(
-    gunzipSync(packagedChart({ operator: 'sha256:1', sidecar: 'sha256:2' }, 'example.com/team')),
+test('a chart that is released for a registry names both images there, and has the licence', async () => {
+  const files = await untar(
+    gunzipSync(
+      await packagedChart({ operator: 'sha256:1', sidecar: 'sha256:2' }, 'example.com/team'),
+    ),
   );
   const repositories = String(files.get('fleet-reload/values.yaml')).match(/(?<=repository: ).*/g);
   assert.deepEqual(repositories, [

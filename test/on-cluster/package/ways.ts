@@ -72,7 +72,7 @@ async function installRelease(folder: string): Promise<readonly string[]> {
 
 /** Gives the node the image under the name that it would have after a pull from a registry. */
 async function importByDigest(archive: string, repository: string): Promise<void> {
-  const index = String(untar(fs.readFileSync(archive)).get('index.json'));
+  const index = String((await untar(fs.readFileSync(archive))).get('index.json'));
   const [{ digest, annotations }] = (
     JSON.parse(index) as { manifests: [{ digest: string; annotations: Record<string, string> }] }
   ).manifests;
