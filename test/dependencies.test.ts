@@ -43,6 +43,15 @@ test('an install of our npm package fetches no library, because the bundles have
   assert.equal(dependencies, undefined, 'move them to devDependencies and shippedDependencies');
 });
 
+test('a library whose internals we use is pinned to one version', () => {
+  const { devDependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as {
+    devDependencies: Record<string, string>;
+  };
+  // We import files of client-node's dist/, override prom-client's `get`, and patch Kafka's codecs.
+  for (const name of ['@kubernetes/client-node', 'prom-client', '@platformatic/kafka'])
+    assert.match(devDependencies[name] ?? '', /^[\d.]+$/, name);
+});
+
 type Lockfile = { readonly packages: Record<string, { integrity?: string; resolved?: string }> };
 
 test('every locked package has a checksum, and names no registry', () => {
