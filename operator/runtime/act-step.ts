@@ -25,7 +25,8 @@ export async function act(
   const { policy, situation } = observed;
   const { progress, restarts, forSidecars } = planned;
   const { restart: replacesAlways, restartOn } = policy.spec.handle;
-  // The sources had no preflight, and the pods were compared with a stable that may be outdated.
+  // The first reconcile after `kubectl reload on` moves no pod. Its sources have had no preflight,
+  // and its stable may be outdated.
   if (situation.wasOff) return null;
   // With `restartOn`, whether an edit replaces pods is known only for revisions that this reconcile
   // has observed. A new revision waits for the next reconcile, which comes at once. So does an edit

@@ -59,7 +59,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   // reconcile.
   if (dependsOnWorkloads(context.policies.get(key)) && context.isAnalysisPending(namespace))
     return null;
-  // A canary may have failed while the watch was away, and its bake must not pass on old news.
+  // A canary may have failed while the watch was away, so its bake must not pass on the cached
+  // pods.
   if (!context.sees.pods(namespace)) return context.now() + WATCH_RETRY_MS;
   try {
     return await runSteps(key, context);
@@ -97,7 +98,7 @@ async function runSteps(key: string, context: Context): Promise<Millis | null> {
   // 4. Record the plan. A crash after this repeats an assignment, and never forgets a wave.
   const recorded = await record(pinnable, planned, context).catch(async (error: unknown) => {
     limitSlots(pinnable.policy.metadata.uid, pinnable, planned, context);
-    // After a conflict, the observed wave may be outdated.
+    // A conflict means that the observed status was outdated, so no ReplicaSet is sized by it.
     if (!isKube(error, 'Conflict'))
       await writeSets(pinnable, findShrunkSets(pinnable.situation), context);
     throw error;

@@ -82,7 +82,7 @@ export function endBounds(options: EndBoundsOptions): Pick<Queue, 'stop'> {
 
   async function poll(): Promise<void> {
     const failing = await askFailing();
-    // A task that still waits rests on an older answer, and the leader may be back.
+    // A queued task was decided by the previous poll. The leader may have come back since.
     tasks.clear();
     if (failing !== 'away') leaderSeenAt = now();
     if (now() >= leaderSeenAt + OUTAGE_AFTER_MS) {

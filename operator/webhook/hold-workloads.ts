@@ -98,7 +98,10 @@ export function createHolding(options: HoldingOptions) {
 function createDeleteGuard({ askHold, policies, kube, now }: HoldingOptions) {
   return { refuseDelete, refuseShielded };
 
-  /** Returns why the pod may not be deleted, or null. The next template ends the shield. */
+  /**
+   * Returns why a shielded pod may not be deleted, or null. A pod is shielded from a failed
+   * template until its workload gets the next one: see act/shield-pods.ts.
+   */
   async function refuseShielded(request: Request): Promise<string | null> {
     const pod = findHoldablePod(request);
     if (pod?.refusedGeneration === undefined) return null;

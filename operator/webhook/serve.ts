@@ -255,7 +255,8 @@ export function createBodyReader(maxBodyBytes = MAX_BODY_BYTES, maxTotalBytes = 
     let size = 0;
     let tooLarge: Refusal | null = null;
     for await (const chunk of request as AsyncIterable<Buffer>) {
-      // The API server reads our warning only after its upload. The request's timeout ends this.
+      // The API server reads our warning only after it has sent the whole body, so the rest is read
+      // and dropped. The request's timeout limits how long that takes.
       if (tooLarge !== null) continue;
       chunks.push(chunk);
       size += chunk.length;

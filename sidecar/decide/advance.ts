@@ -116,8 +116,9 @@ function afterPrecheck(
   if (hasNewerAssignment(state)) return leaveTry(state, currentTry, now);
 
   const before = foundProcesses(state, result);
-  // The operator took the app for down, so it could not wait for the app's start. Go programs catch
-  // every signal from their first moment, and exit on it.
+  // The operator sends `appRuns: false` for a container that is down, and then does not wait for
+  // its start. If the app runs after all, it has only just started, and must not be told yet. For
+  // example, a Go program catches SIGHUP from its first moment, and exits on it.
   const isFound = before !== null || runnerFor(currentTry.assign.handle).isBlindToStart;
   if (isFound && !currentTry.assign.appRuns) {
     const app = before === null ? 'the app' : `${before.name} ${before.pid}`;

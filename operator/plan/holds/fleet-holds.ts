@@ -56,13 +56,17 @@ export function holdByFleet(snapshot: Snapshot): Hold | null {
   const awaitsFirstPod =
     isTriedOnFirstPods(snapshot) && !pods.some((pod) => runsCandidate(pod, snapshot));
   if (!awaitsFirstPod && !hasPodToProtect(snapshot)) return null;
-  // A rollout that was admitted keeps its place. One that waits for a person needs none yet.
+  // A rollout that the fleet has admitted does not queue again. A rollout that is waiting for an
+  // approval does not queue yet. Failures in the fleet hold both.
   const wasAdmitted = fleet.record.replacesSince !== null;
   const obeys = wasAdmitted || awaitsApproval(snapshot) ? 'failures' : 'all';
   return holdRevision(snapshot, fleet, candidate, rollout.isUrgent ? 'stop' : obeys);
 }
 
-/** The most that may hold the revision: its own `stop`, any `failures` of its source, or `all`. */
+/**
+ * `obeys` says which rules apply. `stop`: only failures of this very change. `failures`: also other
+ * failures of its source. `all`: also the stages, the turns and the limit.
+ */
 function holdRevision(
   snapshot: Snapshot,
   fleet: FleetSituation,
@@ -75,7 +79,8 @@ function holdRevision(
     const [reason] = answers.filter(({ kind }) => kinds.includes(kind)).flatMap(toReason);
     return reason === undefined ? null : holdIndefinitely(reason);
   };
-  // The next pod may come at any time, and an app that is down needs its fix.
+  // Two kinds of app do not queue. With NextStart, the next pod may come at any time. An app that
+  // is down needs its fix now.
   const isDown = snapshot.pods.length > 0 && snapshot.pods.every((it) => isFailing(it, snapshot));
   if (obeys === 'stop' || isNextStart(snapshot) || isDown) return holdBy(['stopped']);
   const byFailure = holdBy(['stopped']) ?? holdBy(['sourceFailed']);

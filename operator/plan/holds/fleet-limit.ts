@@ -14,7 +14,7 @@ import {
 import type { Millis } from '../../../lib/model/situation.ts';
 import { createChangeJudge, type FleetSnapshot, STRAGGLER_MS } from './fleet-order.ts';
 
-/** The returned function gives a member all that the rest of its fleet says. */
+/** The returned function tells a member which changes may go on, and whether it has room. */
 export function createFleetJudge(snapshot: FleetSnapshot) {
   const judgeChange = createChangeJudge(snapshot);
   const hasRoom = createLimitJudge(snapshot, (member) =>

@@ -89,7 +89,7 @@ export function createChangeJudge({ members, rules, leaderSince, now }: FleetSna
     const upToOwn = [...earlierStages.map((it) => summarize(it, listedAs(change))), ownStage];
     const count = (failuresIn: (stage: Stage) => number) =>
       upToOwn.reduce((sum, stage) => sum + failuresIn(stage), 0);
-    // Whoever has failed may try again. Otherwise two failures would block each other's fix.
+    // A policy that has failed may try again. Otherwise two failures would block each other's fix.
     const failures = count((stage) => stage.knowledgeOf(change).failures);
     if (failures > rules.maxFailures && !hasFailed(change)) return { kind: 'stopped', failures };
     const ofSource = count(({ failingIn }) => failingIn.size);
@@ -136,7 +136,11 @@ function summarizeStage(members: readonly FleetMember[], listed: string, now: Mi
 
   const finished = trials.filter(({ change }) => change.state === 'Done');
   const lastBegunAt = latest(finished.map(({ change }) => change.begunAt ?? 0));
-  /** With own values, another rollout stands in if it began after this change had arrived. */
+  /**
+   * Whether the stage has tried the change. If shop-a and shop-b have their own values, no other
+   * namespace has shop-b's content. Then shop-a's success counts, if its rollout began after
+   * shop-b's edit had arrived.
+   */
   const hasGoneFirst = (change: Asked) => {
     const { isProved, namespaces } = knowledgeOf(change);
     return isProved || (namespaces <= 1 && lastBegunAt >= change.arrivedAt);
@@ -227,7 +231,9 @@ function summarizeTrials(trials: readonly Trial[], now: Millis) {
     namespaces: listNamespaces(trials),
     failedIn: listNamespaces(trials.filter(({ change }) => hasFailed(change))),
     provedAt: successes.length > 0 ? [latest(successes.map(({ change }) => change.since))] : [],
-    // The success may be in the other group, so each case is answered.
+    // `isBusy` depends on the age of the last success, which this group may not know. For example,
+    // shop-a has the same content, and shop-b has passed under the same name. So this lists the
+    // ages at which the group is busy, and `combineSummaries` picks the real age.
     busyAt: SUCCESS_AGES.filter((age) => underWay.some((it) => isBusy(it, age, now))),
     couldProve: trials.some(({ record }) => record.canProve),
   };

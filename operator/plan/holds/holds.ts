@@ -112,7 +112,8 @@ export function listStartHolds(snapshot: Snapshot): readonly Hold[] {
   // A revert is urgent. It only waits a moment for a template that may come with it.
   if (source.kind === 'present' && isRevert(snapshot, source.revision))
     return [holdForPair(snapshot)].filter((hold) => hold !== null);
-  // The edit has had its waits, and no pod is replaced.
+  // A renewal joins an edit that is waiting for pods at zero replicas. That edit has passed the
+  // other holds already, and no pod is replaced.
   if (renewsCandidate(snapshot)) return findHolds(STOPS, 'start', snapshot, CAUSES.Renewal);
   return findHolds(HOLDS, 'start', snapshot, isRenewal(snapshot) ? CAUSES.Renewal : CAUSES.Edit);
 }
@@ -181,7 +182,10 @@ function holdByWindow({ window }: Snapshot, cause: Cause): Hold | null {
   return holdUntil({ reason: 'WindowClosed', at: formatTime(window.changesAt) }, window.changesAt);
 }
 
-/** An edit at zero replicas was accepted when it began. Stable may be weeks older. */
+/**
+ * Skips a hold for an edit that came at zero replicas. That edit passed the hold when its rollout
+ * began. Holding it now would start the first pods on a stable that may be weeks old.
+ */
 function unlessAtZero(findHold: FindHold): FindHold {
   return (snapshot, cause) => (isTriedOnFirstPods(snapshot) ? null : findHold(snapshot, cause));
 }

@@ -38,7 +38,7 @@ export function finishesFirst(snapshot: ActiveSnapshot): boolean {
   // A restart tests no new content, and the edit would replace the same pods a second time.
   if (causeOf(rollout).restart !== null) return false;
   if (wouldReverseUndo(snapshot)) return true;
-  // Such a rollout is paused, and the next edit may be its fix.
+  // The fleet or another policy may have stopped this rollout. The next edit may be its fix.
   const isStoppedByFleet = findFleetRule(holdByFleet(snapshot)?.reasons ?? []) === 'Stop';
   if (snapshot.candidateRefusedBy !== undefined || isStoppedByFleet) return false;
   if (isTemplatePastFirstWave(snapshot)) return true;

@@ -22,7 +22,7 @@ export function holdByPausedWorkload(snapshot: Snapshot): Hold | null {
   return holdForPods(snapshot, currentCause(rollout), (pod) => !runsCandidate(pod, snapshot));
 }
 
-/** Keeps such a rollout from beginning. */
+/** Keeps a rollout from beginning if it would replace a pod of a paused Deployment. */
 export function holdStartByPausedWorkload(snapshot: Snapshot, cause: Cause): Hold | null {
   const { replacesPods, isReplacingNext, source } = snapshot;
   if (!replacesPods && !isReplacingNext) return null;

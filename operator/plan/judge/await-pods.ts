@@ -72,7 +72,7 @@ export function waitForAnswers(view: ActiveView): Wait {
   );
   const blocker = findBlocker(view, awaited);
   if (blocker !== null) {
-    // A new pod that waits for a node does not end the watch over all others.
+    // A new pod that is waiting for a node does not restart the bake of the other pods.
     const keepsWatching = makesUpForShortBakes(view) && keepsBaking(view, awaited);
     return keepsWatching ? waitAndKeepBake(view, blocker, null) : waitAndResetBake(blocker);
   }
@@ -188,7 +188,10 @@ function sayReloadingCanary(view: ActiveView, [canary]: readonly AwaitedPod[]): 
   return { reason: 'CanaryReloading', names: [pod.name], revision: view.candidate };
 }
 
-/** The new pod that has been starting the longest. In later waves, it would change too often. */
+/**
+ * The new pod that has been starting the longest. Only the first wave names it: in a larger wave,
+ * the name in the status would change too often.
+ */
 function findStartingCanary(view: ActiveView, awaited: readonly AwaitedPod[]) {
   if (view.rollout.wave > 0) return undefined;
   const starting = awaited.flatMap(({ pod, until }) => {

@@ -31,7 +31,10 @@ export function mayEndWatch(view: ActiveView): boolean {
   return maySucceedEarly(view) && judgeGates(view).every(({ kind }) => kind === 'pass');
 }
 
-/** These pods have never run stable. All but the next canary would have to go back to it. */
+/**
+ * The pods started on the candidate after a scale from zero, and have passed a wave. If the next
+ * edit superseded it, all pods but one would go back to a stable that they have never run.
+ */
 function isBakingOnFirstPods({ rollout, pods }: ActiveView): boolean {
   return rollout.isAtZero && hasPassedWave(rollout) && rollout.kind === 'Baking' && pods.length > 1;
 }

@@ -80,7 +80,8 @@ function weighWithoutPeers(
   // Nothing can be compared, so the edit gets a second try if that is safe. It is not safe if it
   // would stop the workload's only pod again, or all pods because there are no waves.
   const isSecondTrySafe = replicas > 1 && goesInWaves;
-  // A second try would repeat an outage. other-cause.ts allows it if the rollback is no cure.
+  // If the pods keep crashing on the candidate, a second try would repeat the outage.
+  // other-cause.ts still allows one if they also fail after the rollback.
   const onCandidate = answers.map(({ pod }) => pod).filter((pod) => runsCandidate(pod, snapshot));
   if (isSecondTrySafe && keepCrashing(onCandidate, replicas)) {
     const refusal = appendToMessage(failure, 'the crashes began with this change');

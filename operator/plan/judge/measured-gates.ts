@@ -82,7 +82,7 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
   return judgeFaults(view, gate, measurements, last);
 }
 
-/** Applies the table to the gate's usual verdict. */
+/** Changes the gate's verdict if the edit is urgent. Any other edit keeps its verdict. */
 function allowForUrgency(view: View, gate: Gate, verdict: GateVerdict): GateVerdict {
   if (!hasCandidate(view) || !view.rollout.isUrgent) return verdict;
   if (findSkippedGates(view).includes(gate.name))

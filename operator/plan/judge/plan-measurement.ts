@@ -63,7 +63,8 @@ function describeSecretChange(view: View, candidate: Revision): Pick<Measure, 's
   if (!changesSecret(view, candidate)) return {};
   // A sidecar delivers only files that the kubelet would update, too.
   const isMounted = !view.replacesPods || differsFromStable(view, candidate, 'mountedSecrets');
-  // The template may have a new image. Missing its denials is no worse than without us.
+  // Kubernetes would deliver the Secret with a new template, too. If the template's new image
+  // causes the denials, we miss a bad release, which is no worse than without us.
   const isDelivered = isMounted || openReleases(view).length > 0;
   const isAlone = changesOnlySecrets(view, candidate);
   return { secretChange: isAlone && isDelivered ? 'Delivered' : 'Other' };

@@ -62,7 +62,7 @@ export function addsSidecarsNow({
   isReplacing,
   hasAnySidecar,
 }: SidecarNeed): boolean {
-  // A new sidecar starts on stable.
+  // A new sidecar starts on stable, so none is added before the first stable revision.
   if (progress?.stable == null) return false;
   const { rollout } = loadState(progress);
   if (!isActive(rollout)) return isWanted && !isReplacing && rollout.kind === 'Idle';

@@ -44,7 +44,8 @@ export function limitReleaseReplacements(
   // A pod that has the new template can only be due because it lacks the content.
   const lacksContent = (pod: TargetPod) =>
     releases.some(({ template }) => template.name === pod.template);
-  // Only a pod from before the release counts, or a successor of the old template could loop.
+  // Only a pod from before the release counts. Otherwise each successor that gets the old template
+  // again would be replaced, too.
   const lacksTemplate = (pod: TargetPod) =>
     !isSince(pod.bornAt, rollout.startedAt ?? 0) &&
     isPinnedTo(pod, candidate) &&

@@ -67,7 +67,7 @@ export function findOnRefusedContent(snapshot: Snapshot): PodQueue | null {
   if (!onStable.some(isServing) && onStable.some((pod) => isFailing(pod, snapshot))) return null;
 
   const outageBeganAt = Math.min(failure.at, ...pods.map(({ bornAt }) => bornAt));
-  // The webhook's outage is over, and so null, once a newer pod has got a pin.
+  // `outage` is null once a newer pod has got a pin, which shows that the webhook is back.
   const outage = unpinnedSince(snapshot.pods, outageBeganAt);
   const isWebhookBack = outage === null;
   // After a revert, even a successor without a pin gets the right content.

@@ -90,7 +90,10 @@ function keepsSpare({ owner, template, from }: Release, counts: PodCounts): bool
   return !hasCanaries || isSpareStillThere;
 }
 
-/** The floor that the stable set's present bound stands for. Without one, it is all replicas. */
+/**
+ * The fewest pods that the stable set must keep: with 10 replicas and a bound of 3, that is 7.
+ * Without a bound, it keeps all replicas.
+ */
 export function floorOf({ owner, from: { bound } }: Release): number {
   return owner.wanted - (bound?.role === 'stable' ? bound.pods : 0);
 }

@@ -25,7 +25,8 @@ const RESTART_LAG_MS: Millis = 3_000;
 
 /** The end of the time in which the pod's app is not told to reload. Null if it may be told. */
 export function startingUntil({ policy, now }: Snapshot, pod: TargetPod): Millis | null {
-  // Without a probe, Ready says nothing. Only the time is left if the sidecar sees nothing, too.
+  // A pod without a probe is Ready at once. If the sidecar cannot see the app's start either, the
+  // app counts as starting for a fixed time after each start.
   const isHidden = policy.isBlindToStart && pod.isUnprobed && reloadsInPlace(pod);
   const starts = isHidden ? pod.startedAt : startsWithoutReady(pod);
   if (starts.length === 0 || !areContainersUp(pod)) return null;

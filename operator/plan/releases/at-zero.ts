@@ -38,7 +38,8 @@ export function isTriedOnFirstPods(snapshot: Snapshot): boolean {
   if (!isActive(rollout) || !rollout.isAtZero || rollout.kind === 'Pending') return false;
   if (policy.waves.slice(openedWaves(rollout)).some(({ approval }) => approval)) return false;
 
-  // The first pods need a way back.
+  // The first pods are canaries only if they can be rolled back. That needs an edit of a ConfigMap,
+  // because Secrets only move forward here, and it needs the stable pod specs.
   const changesConfigMaps = candidate !== (stableWithNewSecrets ?? stable);
   const isGoingBack = rollout.noWaves === 'GoingBack' || causeOf(rollout).isUndo;
   const hasStableSpecs = digestSpecs(workloads) === state.stable?.specs;
@@ -87,7 +88,8 @@ export function findFailureAtZero(view: ActiveView): Failure | null {
 export function awaitsTurn(snapshot: Snapshot): boolean {
   const { turn, source, candidate, pods, harm } = snapshot;
   if (turn?.kind !== 'begun' || liveRevision(source) !== candidate) return false;
-  // These never wait with pods: see `holdByOtherPolicy`.
+  // A release, and a workload whose pods we may not replace, never wait for another policy: see
+  // `holdByOtherPolicy`.
   if (harm !== undefined || hasUnpassedRelease(snapshot)) return false;
   return isTriedOnFirstPods(snapshot) && !pods.some((pod) => runsCandidate(pod, snapshot));
 }

@@ -109,7 +109,8 @@ export function overridesChoice(
 ): boolean {
   // While we were off, pods may have got the edit together with the renewal.
   const mayHideFix = hidesEdit === 'untried' && wasOff;
-  // The renewal cannot go first, on top of a value that no pod may get.
+  // A renewal alone is stable plus the renewed Secret. If stable has a revoked value, no pod may
+  // get that combination.
   return mayHideFix || hasRevokedValue;
 }
 

@@ -31,6 +31,6 @@ export function judgeOldSecret(
   // approval.
   const mayRevokeByMark = urgency.isExplicitlyAllowed || !urgency.needsApproval;
   if (wasRevoked || isRestored || (hasUrgentEdit && mayRevokeByMark)) return 'revoked';
-  // We may see a prune before the template that goes with it.
+  // A tool may delete the old Secret just before it applies the template with the new one.
   return isDeleted ? 'whileNamed' : 'valid';
 }

@@ -73,7 +73,8 @@ export function findHeldTemplates(
   // `PodsWait` also reports that our own deletes are refused. The controller's may be allowed.
   const phase = phaseOf(reasons.filter(({ reason }) => reason !== 'PodsWait'));
   const hasFailedPod = answers.some(({ answer }) => answer.kind === 'failed');
-  // The verdict knows the holds that the message does not show. A template alone has no verdict.
+  // `live` also covers the holds that the message does not show. But it is about the sources, so a
+  // template without an edit is held only by the reasons.
   const isHeld =
     (live === 'held' && !isBypassFree) || reasons.some((it) => traitsOf(it)?.live === 'held');
   const isStopped = phase === 'Paused' || phase === 'Degraded' || hasFailedPod || isHeld;

@@ -207,12 +207,14 @@ export function recordArrivals(
     sources[source] = annotation;
     if (digest === null || stable === undefined || stable.get(source) === digest) continue;
 
-    // An annotation that has stayed belongs to an earlier change.
+    // The annotation names this change only if it has changed, too. If it still says commit-1, it
+    // is left over from the previous edit.
     const isNamed = annotation !== '' && annotation !== (record.sources[source] ?? annotation);
     const known = changes.find((it) => it.source === source && it.digest === digest);
     const name = isNamed ? annotation : (known?.name ?? null);
     if (known !== undefined && (isUnderWay(known) || hasFailed(known))) {
-      // The first name stays. A later commit reaches the namespaces at different times.
+      // The change keeps its first name. A later commit with the same content reaches the
+      // namespaces at different times, so its name would split the change in two.
       const named = { ...known, name: known.name ?? name };
       const isNewest = changes.findLast((it) => it.source === source) === known;
       // A failed change that is applied again keeps its failure, and takes its turn like a new one.

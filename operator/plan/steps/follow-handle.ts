@@ -23,7 +23,7 @@ export function followHandle(view: View): State | null {
   return { ...state, quarantined, reasons: [{ reason: 'AppliedAgain', revision: live.revision }] };
 }
 
-/** When the hold ends that keeps a paused rollout from beginning again. Or null. */
+/** A corrected handle restarts a paused rollout, unless a hold applies. This is that hold's end. */
 export function followsHandleAt(view: View): Millis | null {
   return isPausedByOldHandle(view) ? (holdBeforeStart(view)?.until ?? null) : null;
 }

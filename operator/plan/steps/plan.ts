@@ -91,7 +91,7 @@ export function plan(situation: Situation): Plan {
   const before = createView(situation, markOldImagesGone(situation, loadState(recorded)));
   const { state: advanced, wakeAt, answer } = advance(before);
   const answered = { ...advanced, lastAnswer: answer ?? advanced.lastAnswer };
-  // An abort asks for the old image again.
+  // The step may have been an abort, which allows the old image again. So the marks are renewed.
   const marked = markOldImagesGone(situation, answered);
   const state = trackBacklog(before, markWithdrawn(before, recordSignals(before, marked)));
   const view = withState(before, state);

@@ -36,7 +36,8 @@ function whyNoRetry(view: View, request: RevisionRequest): string | null {
 
 function whyNoOverride(view: View): string | null {
   const { broughtBack, candidate, source, rollout } = view;
-  // A retry needs no approval for that, but the person may not know of it.
+  // A retry would skip the approval that an undone change needs when it comes back. The person may
+  // not know that the edit has such a change.
   if (broughtBack != null) return `the edit brings back a change that was undone: ${broughtBack}`;
   if (isChangingTarget(view) && candidate !== liveRevision(source))
     return `rollout ${rollout.number} has another revision: wait for its end, or abort it`;

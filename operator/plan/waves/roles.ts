@@ -93,7 +93,7 @@ function assignRole(facts: Facts, observed: TargetPod, release: Release | undefi
   const pod = withPinnedRevision(facts, observed);
   if (pod.isLost) return { ...pod, role: 'ignored' };
   const withRole = release === undefined ? pod : withReleaseRole(facts, pod, release);
-  // A role settles the revision of a pod whose pin leaves it open.
+  // A pin may fit both stable and the candidate. The pod's role then says which one it runs.
   const settled = withRole.role === undefined ? withRole : withPinnedRevision(facts, withRole);
   return markIfBehind(facts, settled, release);
 }

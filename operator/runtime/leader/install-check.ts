@@ -71,7 +71,8 @@ async function beginInstall({
   const { items } = await kube.list<WebhookConfiguration>(path, { query });
   if (items.length === 0) return false;
   const patch = buildConfigurationPatch(items[0], null);
-  // The paths outlive a deletion of our namespace, but the keys do not.
+  // The webhook's configuration outlives a deletion of our namespace. Then only the missing Secret
+  // shows that the install is new.
   if (patch.length === 0)
     return (await kube.get(pathOf(SECRETS, { namespace, name: keys }))) === null;
   // The patch conflicts if the other replica was quicker.

@@ -63,7 +63,8 @@ export function createGrants({ now, requestReconcile, newSlot }: GrantsOptions) 
     limit: (uid: string, { freeSlots, seen }: Pick<Offer, 'freeSlots' | 'seen'>): void => {
       const state = stateByPolicy.get(uid);
       if (state?.offer == null) return;
-      // The plan has subtracted the pods that it has seen, and their slots are still in `taken`.
+      // A pod that the plan has seen is already subtracted from `freeSlots`. Its slot is still in
+      // `taken`, so it is added back, or it would count twice.
       const allowed = freeSlots + seen.intersection(state.taken).size;
       state.offer = { ...state.offer, freeSlots: Math.min(state.offer.freeSlots, allowed) };
     },
