@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listChanges } from '../show/change-address.ts';
-import { aMember } from '../testing/fleet-members.ts';
+import { aMember, withChanges } from '../testing/fleet-members.ts';
 import { aReload, CANDIDATE, STABLE } from '../testing/objects.ts';
 import { chooseStep } from './group-steps.ts';
 
@@ -46,3 +46,12 @@ for (const [verb, state, status, expected, why] of [
       expected,
     );
   });
+
+test('retry of a shared change skips a member whose source has a later change', () => {
+  const policy = withChanges(aMember('shop', {}, undone), { state: 'Failed' }, { revision: LATER });
+  const [member = assert.fail()] = listChanges([policy]);
+  assert.deepEqual(chooseStep('retry', member, []), {
+    kind: 'skip',
+    text: 'a later edit has followed',
+  });
+});

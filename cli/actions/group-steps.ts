@@ -8,6 +8,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isUnderWay, type SharedChange } from '../../lib/model/fleet.ts';
 import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
 import type { PolicyChange } from '../show/change-address.ts';
+import { isReplaced } from '../show/change-progress.ts';
 import { findWaveToApprove, type RequestFields, retryableRevisions } from './request.ts';
 
 export type GroupVerb = 'abort' | 'approve' | 'retry' | 'undo';
@@ -39,7 +40,9 @@ function approveWave({ status = {} }: ReloadPolicy, change: SharedChange): Group
   return ask(`approve wave ${wave}`, { action: 'Approve', rollout: status.rollout, wave });
 }
 
-function retryFailure({ status }: ReloadPolicy, change: SharedChange): GroupStep | null {
+function retryFailure(policy: ReloadPolicy, change: SharedChange): GroupStep | null {
+  if (isReplaced(policy, change)) return skip('a later edit has followed');
+  const { status } = policy;
   const failure = retryableRevisions(status).findLast((it) => it.revision === change.revision);
   if (change.state !== 'Failed' || failure === undefined) return null;
   // With `onFailure: Pause`, the failed rollout is still open and cannot queue.

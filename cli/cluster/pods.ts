@@ -7,11 +7,13 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { alwaysReplacesPods, sidecarOf } from '../../lib/inject/claim.ts';
 import { type Kube, PODS, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { SIDECAR_CONTAINER } from '../../lib/workloads/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/workloads/pods.ts';
 import { selects } from '../../lib/workloads/selector.ts';
+import { templateName } from '../../lib/workloads/templates.ts';
 import { toProblem } from '../terminal/outcome.ts';
 import { type Cluster, listAll } from './cluster.ts';
 import { DEPLOYMENTS } from './operators.ts';
@@ -31,6 +33,11 @@ export type ObservedPod = {
    * Null means that the log was not read.
    */
   readonly report: PodReport | Problem | null;
+  /**
+   * Whether the pod is one that the current or last rollout brings, as a pod of its new template
+   * is. Absent if the pod's revision says it all.
+   */
+  readonly isOfRollout?: boolean | undefined;
 };
 
 /**
@@ -116,13 +123,33 @@ export function withReports(
   loggedBy: (pod: Pod) => PodReport | Problem | undefined,
 ): readonly ObservedPod[] {
   const isManaged = managedBy(policy);
+  const isOfRollout = matchRollout(policy);
   return pods.map((pod) => ({
     name: pod.name,
     managed: isManaged(pod),
     ready: isReady(pod),
     failure: pod.trouble?.cause === 'outside' ? undefined : pod.trouble?.message,
-    report: alwaysReplacesPods(policy) ? reportFromPin(pod, policy) : (loggedBy(pod) ?? null),
+    report: alwaysReplacesPods(policy)
+      ? reportFromPin(pod, policy, isOfRollout(pod))
+      : (loggedBy(pod) ?? null),
+    isOfRollout: isOfRollout(pod),
   }));
+}
+
+/** Returns the function that gives {@link ObservedPod.isOfRollout}. */
+function matchRollout({ status = {} }: ReloadPolicy): (pod: Pod) => boolean | undefined {
+  const { candidateRevision, stableRevision, rollout, startTime = '' } = status;
+  const releases = rememberedIn(status).releases.filter(
+    (it) => it.rollout === rollout && !it.isPassed,
+  );
+  return ({ owner, templateHash, bornAt }) => {
+    const release = owner && releases.find((it) => it.owner === owner.key);
+    if (release) return release.template === templateName(owner, templateHash ?? '');
+    if (candidateRevision === undefined || candidateRevision !== stableRevision) return undefined;
+    // The rollout changes neither content nor template, so only the creation time tells the pods
+    // apart. That time is rounded down to seconds, hence the 1000 ms.
+    return releases.length === 0 && bornAt + 1000 > Date.parse(startTime);
+  };
 }
 
 /**
@@ -148,8 +175,9 @@ export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
 function reportFromPin(
   { slot, refersTo = [], bornAt }: Pod,
   { status = {} }: ReloadPolicy,
+  isOfRollout = true,
 ): PodReport {
-  const { candidateRevision, stableRevision, revisions = [], rollout = 0, startTime = '' } = status;
+  const { candidateRevision, stableRevision, revisions = [], rollout = 0 } = status;
   // The pod runs a revision if each of its references to a copy of a source names the copy of that
   // revision.
   const refersOnlyTo = ({ kind, name, digest }: (typeof revisions)[number]['sources'][number]) =>
@@ -165,12 +193,8 @@ function reportFromPin(
     slot === undefined
       ? { revision: '', proof: 'reads the live objects' }
       : { revision, proof: 'Booted' };
-  // If the rollout changes no content, old and new pods run the same revision, and only the
-  // creation time tells them apart. That time is rounded down to seconds, hence the 1000 ms.
-  const predatesRollout =
-    candidateRevision === stableRevision && bornAt + 1000 <= Date.parse(startTime);
   const runsCandidate =
-    slot !== undefined && revision !== '' && revision === candidateRevision && !predatesRollout;
+    slot !== undefined && revision !== '' && revision === candidateRevision && isOfRollout;
   return {
     ...EMPTY_REPORT,
     running,

@@ -12,7 +12,7 @@ import { type Cluster, isAllowed } from '../cluster/cluster.ts';
 import { getPolicy } from '../cluster/objects.ts';
 import { getNamespace } from '../cluster/operators.ts';
 import { commands } from '../commands/steer.ts';
-import { type Outcome, refused } from '../terminal/outcome.ts';
+import { misused, type Outcome, refused } from '../terminal/outcome.ts';
 import type { Live } from './live.ts';
 import { type OfferedAction, offeredActions, type Right } from './offered-actions.ts';
 
@@ -62,6 +62,8 @@ export function createActions(kube: Kube, caches: Pick<Live, 'findPolicy' | 'rel
         return refused(
           'The rollout has moved on in the meantime. Nothing was done: check it and try again.',
         );
+      if (action.reason === 'required' && why.trim() === '')
+        return misused(`${name} needs a reason`);
       const reason = action.reason !== 'none' && why.trim() !== '' ? [`--reason=${why}`] : [];
       const cluster = { kube: withFirstPolicyRead(policy, kube), namespace };
       return await runCommand(cluster, [...action.args, ...reason]);

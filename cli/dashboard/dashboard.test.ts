@@ -149,8 +149,7 @@ test('a change in the cluster is pushed to the page', async (t) => {
   for await (const { policies } of streamUpdates(await startDashboard(t, api))) {
     if (policies[0]?.message === 'alice paused it') return;
     if (policies.length === 0 || hasChanged) continue;
-    const { metadata, ...rest } = aPolicy({ ...rolling, message: 'alice paused it' });
-    api.change('reloadpolicies', { ...rest, metadata: { ...metadata, resourceVersion: '6' } });
+    api.change('reloadpolicies', aPolicy({ ...rolling, message: 'alice paused it' }));
     hasChanged = true;
   }
   assert.fail('the stream has ended');

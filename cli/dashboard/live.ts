@@ -1,7 +1,8 @@
-// Keeps the dashboard's data current. Policies, Reloads and pods are watched. Sidecar logs and the
-// charts of gates are polled.
+// Keeps the dashboard's data current. Policies, Reloads and pods are watched. Sidecar logs, the
+// charts of gates and the notices are polled.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -27,13 +28,16 @@ import { readSidecarReport, selectPods, withReports } from '../cluster/pods.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { type GroupView, groupChanges, viewGroups } from '../show/change-groups.ts';
 import { createGateLines } from './gate-lines.ts';
+import { NO_NOTICES, type Notices, readNotices } from './notices.ts';
 import { byUrgency, type PolicyView, policyView, stableIfAllPodsRunIt } from './view.ts';
 
-/** `failing` says why the data may be stale, and is null while the watches work. */
-export type LiveView = {
+export type LiveView = Notices & {
   readonly policies: readonly PolicyView[];
   readonly changes: readonly GroupView[];
+  /** Why the data may be stale. Null while the watches work. */
   readonly failing: string | null;
+  /** The last time at which the data was known to be current. Null before the first list. */
+  readonly readAt: number | null;
 };
 
 export type Live = {
@@ -51,6 +55,10 @@ export type Live = {
 
 /** The interval between reads of logs while a page is open. */
 export const POLL_INTERVAL_MS = 1000;
+/** A user may have the right to get a Namespace, and not to watch it. So the notices are polled. */
+const NOTICE_INTERVAL_MS = 5000;
+/** A connection that dies without an error is noticed after this time. */
+const STALL_MS = 20_000;
 
 /** The page shows failures from `health()`, so nothing is logged to the terminal. */
 const SILENT: Log = { debug() {}, info() {}, warn() {}, error() {} };
@@ -80,6 +88,7 @@ export function watchCluster(
       strip,
       onChange,
       onRefused: onChange,
+      tuning: { stallMs: STALL_MS },
       signal,
       log: SILENT,
     });
@@ -120,6 +129,27 @@ export function watchCluster(
   };
   void pollLogsAndCharts();
 
+  let notices = NO_NOTICES;
+  const pollNotices = async () => {
+    for (let isFirst = true; !signal.aborted; isFirst = false) {
+      // Without a connection, a freeze would seem to have ended.
+      const isDue = isFirst || (isPageOpen() && policies.isCurrent());
+      const latest = isDue ? await readNotices(kube, namespace) : notices;
+      if (!isDeepStrictEqual(latest, notices)) onChange();
+      notices = latest;
+      await sleep(NOTICE_INTERVAL_MS, null, { signal }).catch(() => {});
+    }
+  };
+  void pollNotices();
+
+  const readHealth = () => {
+    // The map of pods says by itself why they were never listed.
+    const stores = [policies, ...(pods.isSynced() ? [pods] : []), reloads];
+    const broken = stores.map((it) => it.health()).find(({ failing }) => failing !== null);
+    const readAt = policies.isSynced() ? (broken?.lastResponseAt ?? Date.now()) : null;
+    return { failing: broken?.failing ?? null, readAt };
+  };
+
   const viewOf = (target: PolicyPods) => {
     const { policy } = target;
     const observed = pods.isSynced()
@@ -137,7 +167,8 @@ export function watchCluster(
     currentView: () => ({
       policies: targets().map(viewOf).toSorted(byUrgency),
       changes: viewGroups(groupChanges(policies.list())),
-      failing: policies.health().failing ?? reloads.health().failing,
+      ...readHealth(),
+      ...notices,
     }),
     policies: effectivePolicies,
     findPolicy: (policyNamespace, name) => {

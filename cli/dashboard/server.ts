@@ -104,7 +104,8 @@ async function handleRequest(
       .end(files.get(fileName));
   if (!hasToken(request, token))
     return sendJson(response, 401, {
-      message: 'the address lacks its token: open the one that the terminal shows',
+      message:
+        'This address has no valid token. Each start of the dashboard has a new one: open the address that the terminal shows.',
     });
   const site = siteOf(decodeURIComponent(String(request.headers['x-context'] ?? '')));
   await routeRequest(site, url, request, response);
@@ -189,7 +190,10 @@ const BUNDLED_PAGE_JSON = process.env['FLEETRELOAD_PAGE'];
 /** The texts of the page's files, by name. */
 export function readPage(): Readonly<Record<string, string>> {
   const folder = join(import.meta.dirname, 'page');
-  return Object.fromEntries(
-    readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]),
-  );
+  const names = readdirSync(folder).filter((name) => extname(name) in CONTENT_TYPES);
+  const morphdom = new URL(import.meta.resolve('morphdom/dist/morphdom-esm.js'));
+  return {
+    ...Object.fromEntries(names.map((name) => [name, readFileSync(join(folder, name), 'utf8')])),
+    'morphdom.mjs': readFileSync(morphdom, 'utf8'),
+  };
 }

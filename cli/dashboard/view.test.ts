@@ -6,7 +6,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import type { ObservedPod } from '../cluster/pods.ts';
+import { type RawPod, stripPod } from '../../lib/workloads/pods.ts';
+import { workloadId } from '../../lib/workloads/workload-id.ts';
+import { type ObservedPod, withReports } from '../cluster/pods.ts';
 import { parseSidecarLog } from '../cluster/sidecar-log.ts';
 import { aMember } from '../testing/fleet-members.ts';
 import {
@@ -18,7 +20,7 @@ import {
   rolling,
   STABLE,
 } from '../testing/objects.ts';
-import { aLog } from './testing/api.ts';
+import { aLog, aPod } from './testing/api.ts';
 import { byUrgency, policyView } from './view.ts';
 
 const aTargetPod = (name: string, report: ObservedPod['report']): ObservedPod => ({
@@ -43,17 +45,67 @@ test('each pod has its revision, and one that refused says why', () => {
     pods: targetPods,
   });
   assert.deepEqual(pods, [
-    { name: 'web-a', revision: CANDIDATE, mark: '✓', state: 'Confirmed' },
+    { name: 'web-a', revision: CANDIDATE, role: 'candidate', mark: '✓', state: 'Confirmed' },
     {
       name: 'web-b',
       revision: STABLE,
+      role: 'stable',
       mark: '✗',
       state: 'refused',
       message: `refused ${CANDIDATE.slice(0, 8)}: unknown directive`,
     },
-    { name: 'web-c', revision: '', mark: '?', state: 'not known' },
+    { name: 'web-c', revision: '', role: 'unknown', mark: '?', state: 'not known' },
   ]);
 });
+
+test('a refusal is no longer shown when its edit is reverted', () => {
+  const log = aLog(STABLE, '6.1') + aLog(CANDIDATE, '7.1', 'unknown directive');
+  const markIn = (phase: 'Degraded' | 'Healthy') => {
+    const policy = aPolicy({ ...healthy, phase, rollout: 7, outcome: 'RolledBack' });
+    const { pods } = policyView({
+      policy,
+      reloads: [],
+      pods: [aTargetPod('a', parseSidecarLog(log))],
+    });
+    return typeof pods === 'string' ? pods : pods[0]?.mark;
+  };
+  assert.deepEqual([markIn('Degraded'), markIn('Healthy')], ['✗', '✓']);
+});
+
+const release = { owner: 'Deployment web', template: 'web-new', from: 'web-old', rollout: 7 };
+const releasing = {
+  ...healthy,
+  rollout: 7,
+  revisions: [{ name: STABLE, sources: [] }],
+  ...remembering({ releases: [{ ...release, revision: STABLE, noWaves: null, isPassed: false }] }),
+};
+const quarantined = [
+  {
+    revision: STABLE,
+    rollout: 7,
+    failureTime: '2026-11-02T10:44:00Z',
+    reason: 'PodNotReady',
+    message: '',
+  },
+];
+
+for (const handle of [{ restart: {} }, { signal: { process: 'nginx' } }])
+  for (const [role, status] of [
+    ['candidate', { candidateRevision: STABLE }],
+    ['failed', { quarantined }],
+  ] as const)
+    test(`with ${Object.keys(handle).join()}, only the pod of a new template is ${role}`, () => {
+      const policy = aPolicy({ ...releasing, ...status }, 'web', { handle });
+      const pods = ['new', 'old'].map((templateHash) => ({
+        ...stripPod(aPod(`web-${templateHash}`) as RawPod),
+        owner: workloadId('Deployment', 'web'),
+        templateHash,
+        slot: 'a',
+      }));
+      const observed = withReports(policy, pods, () => parseSidecarLog(aLog(STABLE, '6.1')));
+      const shown = policyView({ policy, reloads: [], pods: observed }).pods;
+      assert.deepEqual(typeof shown !== 'string' && shown.map((it) => it.role), [role, 'stable']);
+    });
 
 test('between rollouts, a pod with an unread log is shown on stable only if the operator counts all pods on stable', () => {
   const targetPods = [aTargetPod('web-a', null)];

@@ -29,6 +29,8 @@ import { type WaveView, waveViews } from './wave-views.ts';
 export type PodView = {
   readonly name: string;
   readonly revision: string;
+  /** A pod is on the candidate if it has the rollout's revision and its pod template. */
+  readonly role: 'candidate' | 'failed' | 'stable' | 'other' | 'unknown' | 'unprotected';
   readonly mark: string;
   readonly state: string;
   readonly isUnprotected?: true;
@@ -125,6 +127,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     (a, b) => b.spec.rollout - a.spec.rollout,
   );
   const lastReload = history.find(({ spec }) => spec.rollout === rollout);
+  const failed = findFailedRevision(status);
   return {
     namespace: metadata.namespace,
     name: metadata.name,
@@ -134,12 +137,12 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     stable: stableRevision,
     candidate: candidateRevision,
     pending: findPendingRevision(status),
-    failed: findFailedRevision(status, lastReload),
+    failed,
     unproved: describeWarnings(policy).join('; ') || null,
     rollout,
     begun: candidateRevision ? describeCause(status, lastReload) : null,
     awaitsApproval: findWaveToApprove(status),
-    pods: pods instanceof Problem ? pods.message : pods.map((pod) => podView(pod, status)),
+    pods: pods instanceof Problem ? pods.message : pods.map((pod) => podView(pod, status, failed)),
     waves: waveViews(policy),
     gates: gateViews(policy, lines),
     history: history.slice(0, MAX_ROLLOUTS).map(rolloutView),
@@ -150,14 +153,8 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
  * The revision of this rollout, if the rollout put it in quarantine: the list of revisions that
  * have failed.
  */
-function findFailedRevision(
-  { quarantined = [] }: ReloadPolicyStatus,
-  reload: Reload | undefined,
-): string | null {
-  if (reload === undefined) return null;
-  const { rollout, revision } = reload.spec;
-  const hasFailed = quarantined.some((it) => it.rollout === rollout && it.revision === revision);
-  return hasFailed ? revision : null;
+function findFailedRevision({ quarantined = [], rollout }: ReloadPolicyStatus): string | null {
+  return quarantined.findLast((it) => rollout && it.rollout === rollout)?.revision ?? null;
 }
 
 function describeCause(status: ReloadPolicyStatus, reload: Reload | undefined): string {
@@ -201,19 +198,34 @@ function findPendingRevision(status: ReloadPolicyStatus): string | null {
   return begun.includes(sourceRevision) ? null : sourceRevision;
 }
 
-function podView(pod: ObservedPod, status: ReloadPolicyStatus): PodView {
+function podView(pod: ObservedPod, status: ReloadPolicyStatus, failed: string | null): PodView {
   const isSidecarLogUnread = pod.managed && pod.report === null;
   const podWithReport = isSidecarLogUnread ? { ...pod, report: reportFromCounts(status) } : pod;
   const { mark, state, message } = describePod(podWithReport, status);
   return {
     name: pod.name,
     revision: runningRevision(podWithReport) ?? '',
+    role: findRole(podWithReport, status, failed),
     // A coloured mark is [colour, symbol].
     mark: typeof mark === 'string' ? mark : mark[1],
     state,
     ...(!pod.managed && { isUnprotected: true }),
     ...(message && { message: oneLine(message) }),
   };
+}
+
+function findRole(
+  pod: ObservedPod,
+  { candidateRevision, stableRevision }: ReloadPolicyStatus,
+  failed: string | null,
+): PodView['role'] {
+  if (!pod.managed) return 'unprotected';
+  const revision = runningRevision(pod);
+  if (!revision) return 'unknown';
+  const isOfRollout = pod.isOfRollout ?? revision !== stableRevision;
+  if (isOfRollout && revision === candidateRevision) return 'candidate';
+  if (isOfRollout && revision === failed) return 'failed';
+  return revision === stableRevision ? 'stable' : 'other';
 }
 
 /**

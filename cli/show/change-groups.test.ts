@@ -6,6 +6,8 @@ import { CANDIDATE, NOW, STABLE } from '../testing/objects.ts';
 import { groupChanges, viewGroups } from './change-groups.ts';
 import { renderGroups } from './change-table.ts';
 
+const LATER = 'aa01d2e4b6a83f2a';
+
 function listGroups(policies: readonly ReloadPolicy[], address?: string): readonly string[] {
   return groupChanges(policies, address).map((group) => {
     return `${group.addresses.join('+')} ${group.changes.map(({ policy }) => policy.metadata.namespace).join()}`;
@@ -130,6 +132,27 @@ test('a failed change comes before a newer one that is running', () => {
   ];
   const states = viewGroups(groupChanges(policies)).map(({ state }) => state);
   assert.deepEqual(states, ['Failed', 'Running']);
+});
+
+test('an aborted change is closed and comes last, as soon as its source has a later one', () => {
+  const fix = {
+    id: 'b',
+    name: 'fix',
+    revision: LATER,
+    state: 'Waiting',
+    arrivedAt: NOW + 1,
+  } as const;
+  const statesWith = (status: object) => {
+    const member = aMember('a', {}, { ...failure('Aborted'), sourceRevision: LATER, ...status });
+    const views = viewGroups(groupChanges([withChanges(member, { state: 'Failed' }, fix)]));
+    return views.map(({ state, isFinished }) => `${state} ${isFinished}`);
+  };
+  assert.deepEqual(statesWith({}), ['Waiting false', 'Replaced true']);
+  // Its pods still run it.
+  assert.deepEqual(statesWith({ candidateRevision: CANDIDATE }), [
+    'Aborted false',
+    'Waiting false',
+  ]);
 });
 
 test('a row of several namespaces says whose pod it quotes', () => {

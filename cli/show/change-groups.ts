@@ -169,6 +169,7 @@ export type GroupView = Pick<ChangeGroup, 'addresses' | 'fleet' | 'source'> & {
     | 'Reverting'
     | 'Running'
     | 'Waiting'
+    | 'Replaced'
     | 'Reverted'
     | 'Done';
   /** Such as `8 namespaces: 1 rolled back, 5 stopped, 2 done`. */
@@ -258,6 +259,7 @@ function findGroupState(parts: readonly ChangeProgress[]): GroupView['state'] {
   if (has(open, 'Running')) return 'Running';
   if (has(open, 'Stopped')) return 'Stopped';
   if (open.length > 0) return 'Waiting';
+  if (parts.some(({ reason }) => reason === 'Replaced')) return 'Replaced';
   return has(parts, 'Done') ? 'Done' : 'Reverted';
 }
 

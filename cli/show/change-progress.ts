@@ -65,6 +65,16 @@ export const NOT_RECEIVED: ChangeProgress = {
 };
 
 export function describeProgress(policy: ReloadPolicy, change: SharedChange): ChangeProgress {
+  if (isReplaced(policy, change)) {
+    const why = 'the source has a later change';
+    return {
+      state: explainFailure(policy, change).state,
+      reason: 'Replaced',
+      why,
+      since: change.since,
+      isOver: true,
+    };
+  }
   const revert = findRevert(policy, change);
   const {
     state,
@@ -74,6 +84,16 @@ export function describeProgress(policy: ReloadPolicy, change: SharedChange): Ch
   const latest = revert ?? change;
   const isOver = !isUnderWay(latest) && latest.state !== 'Failed';
   return { state, reason, why: oneLine(shortenDigests(why)), since: latest.since, isOver };
+}
+
+/**
+ * The change has failed, no pod keeps it, and the source has a later one. The fleet counts the
+ * failure until that one succeeds, but nobody can retry it.
+ */
+export function isReplaced({ status = {} }: ReloadPolicy, change: SharedChange): boolean {
+  const isOnPods = [status.candidateRevision, status.stableRevision].includes(change.revision);
+  const newest = status.memory?.fleet?.changes.findLast(({ source }) => source === change.source);
+  return change.state === 'Failed' && !isOnPods && newest !== change;
 }
 
 /** The later change that takes this one back. It is shown as the end of this change. */

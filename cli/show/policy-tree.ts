@@ -296,9 +296,10 @@ function describeReport(report: PodReport, ready: boolean): PodState {
  */
 function currentRefusal(
   { refused, running }: PodReport,
-  { rollout = 0, outcome }: ReloadPolicyStatus,
+  { rollout = 0, outcome, phase }: ReloadPolicyStatus,
 ): string | null {
-  if (refused === null) return null;
+  // After a revert, the policy is Healthy without a new rollout.
+  if (refused === null || phase === 'Healthy') return null;
   const isFromThisRollout = refused.attempt.startsWith(`${rollout}.`);
   const hasAppliedSince = running?.revision === refused.revision;
   const endedWithoutFailure = outcome === 'Succeeded' || outcome === 'Superseded';

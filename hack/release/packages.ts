@@ -10,7 +10,7 @@ import { gzipSync } from 'node:zlib';
 import { parseDocument, stringify } from 'yaml';
 import { readPage } from '../../cli/dashboard/server.ts';
 import { type Entry, tar } from '../images/archive.ts';
-import { type Bundle, buildBundle, bundle } from '../images/programs.ts';
+import { type Bundle, buildBundle, bundle, packagesOf } from '../images/programs.ts';
 
 type Archive = { readonly platform: string; readonly archive: string; readonly sha256: string };
 
@@ -50,10 +50,12 @@ export const COMPLETE = {
 
 const CLI = join(import.meta.dirname, '../../cli');
 
-export function bundlePlugin(format: 'cjs' | 'esm' = 'esm'): Promise<Bundle> {
-  return buildBundle(join(CLI, 'main.ts'), format, {
+export async function bundlePlugin(format: 'cjs' | 'esm' = 'esm'): Promise<Bundle> {
+  const { bytes, packages } = await buildBundle(join(CLI, 'main.ts'), format, {
     FLEETRELOAD_PAGE: JSON.stringify(readPage()),
   });
+  // The page's library is in the bundle as text, so esbuild does not list it.
+  return { bytes, packages: [...packages, ...packagesOf(['node_modules/morphdom'])].toSorted() };
 }
 
 /**

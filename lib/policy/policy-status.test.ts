@@ -124,6 +124,23 @@ test('a detached pod that still serves is counted', () => {
   assert.deepEqual([status.pods?.total, status.pods?.ready, status.pods?.protected], [2, 2, 0]);
 });
 
+for (const [rollout, withdrawn, expected, when] of [
+  [7, undefined, ['web-1'], 'while the sources have the edit'],
+  [7, 'Sources', [], 'not after a revert'],
+  [8, undefined, [], 'not during the next rollout'],
+] as const)
+  test(`a pod that has refused an edit is listed as failed: ${when}`, () => {
+    const failure = progressOf(fullStatus())?.quarantined[0] ?? assert.fail();
+    const quarantined = [{ ...failure, revision: 'r2', rollout: 7, withdrawn }];
+    const progress = { ...INITIAL_PROGRESS, stable: 'r1', rollout, quarantined };
+    const pods = [aRefusingPod('web-1', 'r2')];
+    const { failedPods = [] } = buildStatus({ ...EMPTY_FACTS, progress, pods }, undefined);
+    assert.deepEqual(
+      failedPods.map(({ name }) => name),
+      expected,
+    );
+  });
+
 test('all that the planner remembers can be written to a status and read back without loss', () => {
   fc.assert(
     fc.property(arbitraryProgress(), (progress) => {

@@ -231,18 +231,16 @@ function countAssignedPod(
 
 /**
  * Lists the pods that refused the candidate, stable, or the revision that was quarantined last, and
- * then the pods that fail.
+ * then the pods that fail. A revert, or the next rollout, ends the refusals of a failed one.
  */
 function listFailedPods({
   pods,
   progress,
   publicStatus,
 }: StatusFacts): NonNullable<ReloadPolicyStatus['failedPods']> {
-  const relevantRevisions = [
-    progress.candidate,
-    progress.stable,
-    progress.quarantined.at(-1)?.revision,
-  ];
+  const failure = progress.quarantined.at(-1);
+  const isOpen = failure?.rollout === progress.rollout && failure.withdrawn !== 'Sources';
+  const relevantRevisions = [progress.candidate, progress.stable, isOpen && failure.revision];
   const refusing = pods
     .flatMap(({ name, refused }) => {
       if (!refused || !relevantRevisions.includes(refused.revision)) return [];

@@ -78,7 +78,7 @@ export function actionButtons(policy) {
 function actionButton({ name, effect, whyUnavailable }) {
   const attributes = {
     type: 'button',
-    'data-key': ELEMENT_KEYS[name] ?? name,
+    'data-key': `action ${ELEMENT_KEYS[name] ?? name}`,
     'data-action': name,
     title: whyUnavailable ?? effect,
     'aria-disabled': whyUnavailable === null ? null : 'true',
@@ -190,7 +190,15 @@ function reasonField(reason) {
   const required = reason === 'required';
   return [
     h('label', { for: 'reason' }, REASON_LABELS[reason]),
-    h('input', { id: 'reason', maxlength: '180', autocomplete: 'off', required }),
+    h('input', {
+      id: 'reason',
+      maxlength: '180',
+      autocomplete: 'off',
+      required,
+      // `required` alone accepts spaces.
+      pattern: required && '.*\\S.*',
+      title: required && 'Write a few words.',
+    }),
   ];
 }
 

@@ -6,6 +6,8 @@ const RETRY_MS = [500, 1000, 2000, 5000];
 
 /** The token is in the URL's fragment, which the browser never sends. */
 export const hashParams = new URLSearchParams(location.hash.slice(1));
+// A browser loads nothing for a pasted address that differs only in its fragment.
+addEventListener('hashchange', () => location.reload());
 
 /**
  * @param {string} path
@@ -21,9 +23,10 @@ export async function request(path, options = {}) {
 
 /**
  * Calls `onUpdate` with each update, and `onDisconnect` with a message when the connection is lost.
- * Reconnects automatically.
+ * Reconnects automatically, unless the token is refused. The result is then the server's message.
  * @param {(update: PageUpdate) => void} onUpdate
  * @param {(message: string) => void} onDisconnect
+ * @returns {Promise<string>}
  */
 export async function listen(onUpdate, onDisconnect) {
   for (let failures = 0; ; failures += 1) {
@@ -32,8 +35,8 @@ export async function listen(onUpdate, onDisconnect) {
     try {
       const response = await request('/live', { signal: silence.signal });
       if (response.status === 401) {
-        const { message } = await response.json();
-        return onDisconnect(message);
+        clearTimeout(timer);
+        return (await response.json()).message;
       }
       if (response.body === null) throw new Error('the response has no body');
       const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
@@ -41,7 +44,10 @@ export async function listen(onUpdate, onDisconnect) {
       for (let read = await reader.read(); !read.done; read = await reader.read()) {
         clearTimeout(timer);
         timer = setTimeout(() => silence.abort(), SILENT_MS);
-        const lines = (rest + read.value).split('\n');
+        rest += read.value;
+        // A line of many policies arrives in many parts.
+        if (!read.value.includes('\n')) continue;
+        const lines = rest.split('\n');
         rest = lines.pop() ?? '';
         // Each line has the whole state, so only the last line matters.
         const last = lines.at(-1);

@@ -19,8 +19,8 @@ import { count, formatTime, policyKey } from './words.mjs';
 /** @import { PolicyView, RolloutView } from '../view.ts' */
 
 /**
- * The last update, and the user's choices. `compared` is the rollout whose changes are shown. Null
- * means the newest.
+ * The last update, and the user's choices. `compared` is the rollout whose changes the user has
+ * asked for. That choice lasts while `until` describes the policy: see {@link describeEdits}.
  */
 const state = {
   update: /** @type {PageUpdate | null} */ (null),
@@ -28,7 +28,7 @@ const state = {
   connectionError: /** @type {string | null} */ (null),
   policy: hashParams.get('policy'),
   pod: /** @type {string | null} */ (null),
-  compared: /** @type {number | null} */ (null),
+  compared: /** @type {{ rollout: number, until: string } | null} */ (null),
   filter: '',
 };
 /**
@@ -39,42 +39,66 @@ const state = {
 const diffs = new Map();
 const DIFF_RETRY_MS = 5000;
 
-const now = () => (state.update?.now ?? 0) + (performance.now() - state.receivedAt);
+/** The clocks stand still while the data is old. */
+function now() {
+  const { update, receivedAt, connectionError } = state;
+  if (update === null) return 0;
+  if (update.failing !== null || connectionError !== null) return update.readAt ?? update.now;
+  return update.now + (performance.now() - receivedAt);
+}
 
-/** The server sends the most urgent policy first. */
 function chosenPolicy() {
-  const policies = state.update?.policies ?? [];
-  return policies.find((policy) => policyKey(policy) === state.policy) ?? policies[0] ?? null;
+  return state.update?.policies.find((policy) => policyKey(policy) === state.policy) ?? null;
 }
 
 function draw() {
+  drawConnection();
   if (state.update === null) return;
-  const { namespace, server, policies, failing } = state.update;
+  const { namespace, server, policies, notices } = state.update;
   show(
     byId('where'),
     namespace === null ? 'all namespaces' : `namespace ${namespace}`,
     h('span.server', {}, hashParams.get('context') ?? new URL(server).host),
     h('span.mode', {}, state.update.canAct ? 'actions are on' : 'read-only'),
   );
-  drawConnection(failing);
+  show(
+    byId('service'),
+    notices.map((notice) => h('p', {}, notice)),
+  );
   show(byId('shared'), sharedChanges(state.update, now()));
   show(byId('policies'), policyList(policies));
   const policy = chosenPolicy();
-  if (policy === null) {
-    const none = `There is no ReloadPolicy in ${namespace === null ? 'this cluster' : `the namespace ${namespace}`}.`;
-    const hint = h('p.muted', {}, 'With -A, the page shows all namespaces.');
-    return show(
-      byId('policy'),
-      h('p.lead', {}, failing === null ? none : 'Nothing is known yet.'),
-      hint,
-    );
-  }
-  drawPolicy(policy);
+  drawTitle(policy);
+  if (policy === null) show(byId('policy'), noPolicy(state.update));
+  else drawPolicy(policy);
+}
+
+/** @param {PolicyView | null} policy */
+function drawTitle(policy) {
+  const isOld = state.connectionError !== null || state.update?.failing !== null;
+  const label = policy && (isOld ? 'Not connected' : lookOf(policy.state).label);
+  document.title = policy ? `${label}: ${policyKey(policy)} · Fleet Reload` : 'Fleet Reload';
+}
+
+/** @param {PageUpdate} update */
+function noPolicy({ namespace, policies, readAt, isNamespaceMissing }) {
+  const lead = (/** @type {string} */ text) => h('p.lead', {}, text);
+  if (readAt === null) return lead('Nothing is known yet.');
+  if (isNamespaceMissing) return lead(`There is no namespace ${namespace}.`);
+  const hint = h('p.muted', {}, 'With -A, the page shows all namespaces.');
+  const scope = namespace === null ? 'this cluster' : `the namespace ${namespace}`;
+  if (state.policy === null)
+    return [lead(`There is no ReloadPolicy in ${scope}.`), namespace !== null && hint];
+  if (namespace !== null && !state.policy.startsWith(`${namespace}/`))
+    return [lead(`${state.policy} is not in ${scope}.`), hint];
+  return [
+    lead(`There is no ReloadPolicy ${state.policy}. It may have been deleted.`),
+    policies.length > 0 && h('p.muted', {}, 'Choose another one from the list.'),
+  ];
 }
 
 /** @param {PolicyView} policy */
 function drawPolicy(policy) {
-  document.title = `${lookOf(policy.state).label}: ${policyKey(policy)} · Fleet Reload`;
   const rollout = comparedRollout(policy);
   // The history goes into the shorter column.
   const isRightShorter =
@@ -103,42 +127,45 @@ function drawPolicy(policy) {
       pill(policy.state),
     ),
     h('p.lead', { 'aria-live': 'polite' }, policy.message || 'It has not been reconciled yet.'),
-    state.update?.canAct && actionButtons(policy),
-    policy.unproved && h('p.unproved', {}, `${policy.unproved}.`),
+    // This element is always there, so that the cards do not move and lose their scroll position.
+    h(
+      'div',
+      {},
+      state.update?.canAct && actionButtons(policy),
+      policy.unproved && h('p.unproved', {}, `${policy.unproved}.`),
+    ),
     h('div.cards', { 'data-key': 'cards' }, h('div.column', {}, left), h('div.column', {}, right)),
   );
 }
 
-/** @param {string | null} failing */
-function drawConnection(failing) {
-  const notice =
-    state.connectionError ?? (failing === null ? null : `What you see may be old: ${failing}`);
-  show(
-    byId('connection'),
-    notice === null ? 'live' : `as of ${formatTime(state.update?.now ?? Date.now())}`,
-  );
+function drawConnection() {
+  const { failing = null, readAt = null } = state.update ?? {};
+  const notice = state.connectionError ?? (failing && `What you see may be old: ${failing}`);
+  const lastRead = readAt === null ? 'not connected' : `as of ${formatTime(readAt)}`;
+  show(byId('connection'), notice === null ? 'live' : lastRead);
   byId('connection').className = notice === null ? 'live' : 'offline';
   show(byId('notice'), notice);
 }
 
 /** @param {readonly PolicyView[]} policies */
 function policyList(policies) {
-  const shown = policies.filter((policy) => policyKey(policy).includes(state.filter));
+  const shown = policies.filter((policy) => policyKey(policy).includes(state.filter.trim()));
   const chosen = chosenPolicy();
   const items = shown.map((policy) =>
     h('li', { 'data-key': policyKey(policy) }, policyButton(policy, policy === chosen)),
   );
   const placeholder = `Filter ${count(policies.length, 'policy', 'policies')}`;
-  const isLong = policies.length > 8;
+  const hasFilter = policies.length > 8 || state.filter !== '';
   return [
-    isLong &&
+    hasFilter &&
       h('input', {
         type: 'search',
         id: 'filter',
+        value: state.filter,
         placeholder,
         'aria-label': 'Filter the policies',
       }),
-    h('ul', {}, items),
+    h('ul', { 'data-key': 'list' }, items),
   ];
 }
 
@@ -159,15 +186,25 @@ function policyButton(policy, isChosen) {
 }
 
 /**
- * The chosen rollout, or else the newest rollout that has a previous revision.
+ * The result changes with each new edit and each new rollout.
  * @param {PolicyView} policy
  */
-function comparedRollout({ history: all }) {
-  return (
-    all.find(({ rollout }) => rollout === state.compared) ??
-    all.find(({ from }) => from !== null) ??
-    null
-  );
+function describeEdits({ rollout, pending }) {
+  return `${rollout} ${pending}`;
+}
+
+/**
+ * The chosen rollout, or else the one that the buttons act on, or else the newest that has a
+ * previous revision.
+ * @param {PolicyView} policy
+ * @returns {Pick<RolloutView, 'rollout' | 'from' | 'revision'> | null}
+ */
+function comparedRollout(policy) {
+  const { history: all, rollout, stable, candidate } = policy;
+  const chosen = state.compared?.until === describeEdits(policy) ? state.compared.rollout : null;
+  // The history may lack the running rollout, because its Reload is written after the status.
+  const running = candidate === null ? null : { rollout, from: stable, revision: candidate };
+  return all.find((it) => it.rollout === chosen) ?? running ?? all.find((it) => it.from) ?? null;
 }
 
 /** @param {PolicyView} policy */
@@ -185,7 +222,7 @@ function pendingCard({ namespace, name, stable, pending }) {
 
 /**
  * @param {PolicyView} policy
- * @param {RolloutView} rollout
+ * @param {Pick<RolloutView, 'rollout' | 'from' | 'revision'>} rollout
  */
 function changesCard({ namespace }, rollout) {
   const query = new URLSearchParams({ namespace, from: rollout.from ?? '', to: rollout.revision });
@@ -265,7 +302,8 @@ document.addEventListener('click', ({ target }) => {
     return refreshActions();
   }
   if (dataset.pod !== undefined) state.pod = dataset.pod;
-  if (dataset.compare !== undefined) state.compared = Number(dataset.compare);
+  if (dataset.compare !== undefined && policy)
+    state.compared = { rollout: Number(dataset.compare), until: describeEdits(policy) };
   draw();
 });
 
@@ -287,7 +325,7 @@ document.addEventListener('keydown', (event) => {
 
 document.addEventListener('input', ({ target }) => {
   if (!(target instanceof HTMLInputElement) || target.id !== 'filter') return;
-  state.filter = target.value.trim();
+  state.filter = target.value;
   draw();
 });
 
@@ -300,14 +338,23 @@ setInterval(() => {
   if (ticking && policy?.candidate) show(ticking, waves(policy, now()));
 }, 1000);
 
-void listen(
+state.connectionError = await listen(
   (update) => {
     Object.assign(state, { update, receivedAt: performance.now(), connectionError: null });
+    // The most urgent policy comes first. The page then stays with it, whatever its state becomes.
+    const [first] = update.policies;
+    if (state.policy === null && first) return choosePolicy(policyKey(first));
     draw();
     refreshActions();
   },
   (message) => {
     state.connectionError = message;
-    drawConnection(null);
+    draw();
   },
 );
+// Another run of the dashboard has this port now, perhaps for another cluster.
+state.update = null;
+actionDialog.close();
+for (const id of ['where', 'service', 'shared', 'policies', 'policy']) show(byId(id));
+drawTitle(null);
+drawConnection();

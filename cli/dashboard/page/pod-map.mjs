@@ -26,10 +26,10 @@ export function podMap(policy, chosen) {
     h(`i.${role}`, { 'data-share': podCount / pods.length }),
   );
   const cells = pods.map((pod, i) =>
-    cell(pod, policy, { isChosen: pod === selected, isFirst: selected === undefined && i === 0 }),
+    cell(pod, { isChosen: pod === selected, isFirst: selected === undefined && i === 0 }),
   );
   const details = selected
-    ? podDetails(selected, policy)
+    ? podDetails(selected)
     : h('span.muted', {}, 'Choose a pod to see what it runs.');
   return [
     h('h2', {}, 'Pods', h('span.count', {}, count(pods.length, 'pod'))),
@@ -55,6 +55,7 @@ function cellSize(podCount) {
   return podCount <= 1200 ? 'small' : 'small.tiny';
 }
 
+/** @type {Record<PodView['role'], string>} */
 const ROLES = {
   candidate: 'on the candidate',
   failed: 'on the failed revision',
@@ -65,18 +66,6 @@ const ROLES = {
 };
 
 /**
- * @param {PodView} pod
- * @param {PolicyView} policy
- */
-function roleOf({ revision, isUnprotected }, { candidate, failed, stable }) {
-  if (isUnprotected) return 'unprotected';
-  if (revision === '') return 'unknown';
-  if (revision === candidate) return 'candidate';
-  if (revision === stable) return 'stable';
-  return revision === failed ? 'failed' : 'other';
-}
-
-/**
  * @param {readonly PodView[]} pods
  * @param {PolicyView} policy
  */
@@ -85,8 +74,10 @@ function groupByRole(pods, policy) {
   /** @type {Record<string, string | null>} */
   const revisions = { candidate, failed, stable };
   return Object.entries(ROLES).flatMap(([role, label]) => {
-    const podCount = pods.filter((pod) => roleOf(pod, policy) === role).length;
-    return podCount > 0 ? [{ role, label, podCount, revision: revisions[role] }] : [];
+    const podCount = pods.filter((pod) => pod.role === role).length;
+    // A new pod template alone keeps the revision of stable.
+    const revision = role !== 'stable' && revisions[role] === stable ? null : revisions[role];
+    return podCount > 0 ? [{ role, label, podCount, revision }] : [];
   });
 }
 
@@ -105,15 +96,14 @@ function legend({ role, label, podCount, revision }) {
 
 /**
  * @param {PodView} pod
- * @param {PolicyView} policy
  * @param {{ isChosen: boolean, isFirst: boolean }} options
  */
-function cell(pod, policy, { isChosen, isFirst }) {
+function cell(pod, { isChosen, isFirst }) {
   const markClass = { '✗': '.refused', '!': '.warned', '●': '.asked' }[pod.mark] ?? '';
-  const role = roleOf(pod, policy);
+  const { role } = pod;
   const attributes = {
     role: 'option',
-    'data-key': pod.name,
+    'data-key': `pod ${pod.name}`,
     'data-pod': pod.name,
     title: pod.name,
     'aria-selected': String(isChosen),
@@ -123,12 +113,9 @@ function cell(pod, policy, { isChosen, isFirst }) {
   return h(`span.${role}${markClass}`, attributes, markClass && pod.mark);
 }
 
-/**
- * @param {PodView} pod
- * @param {PolicyView} policy
- */
-function podDetails(pod, policy) {
-  const role = roleOf(pod, policy);
+/** @param {PodView} pod */
+function podDetails(pod) {
+  const { role } = pod;
   return [
     h('b', {}, pod.name),
     ` ${ROLES[role]} `,

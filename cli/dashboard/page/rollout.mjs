@@ -15,9 +15,9 @@ import { count, duration, short } from './words.mjs';
  * @param {number} now
  */
 export function waves(policy, now) {
-  const { waves: all, candidate, rollout, pods } = policy;
+  const { waves: all, rollout, pods } = policy;
   const onCandidate =
-    typeof pods === 'string' ? null : pods.filter(({ revision }) => revision === candidate).length;
+    typeof pods === 'string' ? null : pods.filter(({ role }) => role === 'candidate').length;
   const items = all.map((wave, i) => waveItem(wave, { number: i + 1, policy, onCandidate, now }));
   return [
     h(
@@ -53,7 +53,7 @@ function waveItem(wave, { number, policy, onCandidate, now }) {
       approvedBy && ` · approved by ${approvedBy}`,
       wave.gates && ` · ${wave.gates}`,
     ),
-    state === 'open' && bars(wave, onCandidate, now),
+    state === 'open' && bars(wave, describeBaked(policy), onCandidate, now),
     isAwaited &&
       h('code.command', {}, `kubectl reload approve ${policy.name} -n ${policy.namespace}`),
   );
@@ -88,21 +88,29 @@ function describeState({ state, openTime, passTime, needsApproval, bake }, now) 
 }
 
 /**
+ * What follows when the time of the bake is over.
+ * @param {PolicyView} policy
+ */
+function describeBaked({ awaitsApproval, phase }) {
+  if (awaitsApproval !== null) return `baked: wave ${awaitsApproval} needs an approval`;
+  return phase === 'Progressing' ? 'baked: checking the gates' : 'baked: the rollout is held';
+}
+
+/**
  * The bar shows the pods that apply the candidate, and then the bake.
  * @param {WaveView} wave
+ * @param {string} bakedLabel
  * @param {number | null} onCandidate
  * @param {number} now
  */
-function bars(wave, onCandidate, now) {
+function bars(wave, bakedLabel, onCandidate, now) {
   const { bake } = wave;
   const pods = wave.pods ?? 0;
   const reached = onCandidate === null ? null : Math.min(onCandidate, pods);
   const bakedMs =
     bake.startTime === null ? 0 : Math.min(bake.ms, Math.max(0, now - Date.parse(bake.startTime)));
   const bakeLabel =
-    bakedMs < bake.ms
-      ? `baking: ${duration(bakedMs)} of ${duration(bake.ms)}`
-      : 'baked: checking the gates';
+    bakedMs < bake.ms ? `baking: ${duration(bakedMs)} of ${duration(bake.ms)}` : bakedLabel;
   return [
     // The pods are not counted yet.
     reached !== null &&
@@ -303,7 +311,7 @@ function historyItem(
   ];
   return h(
     'li',
-    { 'data-key': rollout },
+    { 'data-key': `rollout ${rollout}` },
     mark(symbol, tone),
     h('div.head', {}, head),
     h(

@@ -52,14 +52,15 @@ function card(change, { namespace, canAct }, now) {
       : `took ${duration(finishedAt - startedAt)}`;
   const scope =
     namespace === null ? summary : `Only ${namespace} is shown. With -A, you see all namespaces`;
+  const key = `${address} ${startedAt}`;
   return h(
     `section.card.change.is-${lookOf(state).tone}`,
-    { 'aria-label': address, 'data-key': `${address} ${startedAt}` },
+    { 'aria-label': address, 'data-key': key },
     h(
       'header',
       {},
       h('h2', {}, pill(state), address, h('span.count', {}, `${source} · fleet ${fleet}`)),
-      canAct && namespace === null && buttons(change),
+      canAct && namespace === null && state !== 'Replaced' && buttons(change, key),
     ),
     h('p.summary', {}, scope, h('time.muted', {}, clock)),
     !change.isFinished && [
@@ -67,15 +68,18 @@ function card(change, { namespace, canAct }, now) {
       h(
         'ol.pipeline',
         {},
-        stages.map((stage) => column(stage, now)),
+        stages.map((stage) => column(stage, key, now)),
       ),
       state === 'Failed' && h('p.advice', {}, 'Next step: fix or revert the source.'),
     ],
   );
 }
 
-/** @param {GroupView} change */
-function buttons({ address, addresses, stages }) {
+/**
+ * @param {GroupView} change
+ * @param {string} key
+ */
+function buttons({ address, addresses, stages }, key) {
   const parts = stages.flatMap(({ cells }) => cells.flatMap((it) => it.policies));
   // Only a guess joins own values without a name, and no action may go by a guess.
   if (addresses.length > 1 && parts.filter((it) => it.address === address).length <= 1)
@@ -87,7 +91,12 @@ function buttons({ address, addresses, stages }) {
     shown.map(([verb]) =>
       h(
         'button',
-        { type: 'button', 'data-key': verb, 'data-action': verb, 'data-change': address },
+        {
+          type: 'button',
+          'data-key': `${key} ${verb}`,
+          'data-action': verb,
+          'data-change': address,
+        },
         `${capitalize(verb)} all`,
       ),
     ),
@@ -106,9 +115,11 @@ function progress({ total, failed, done, running, stopped }) {
 
 /**
  * @param {StageView} view
+ * @param {string} changeKey
  * @param {number} now
  */
-function column({ stage, cells, counts }, now) {
+function column({ stage, cells, counts }, changeKey, now) {
+  const key = `${changeKey} stage ${stage}`;
   const title = stage === 'last' ? 'Last stage' : `Stage ${stage}`;
   const isLarge = cells.length > MAX_NAMES;
   const isNotable = (/** @type {Cell} */ it) => ['bad', 'busy'].includes(lookOf(it.state).tone);
@@ -118,28 +129,33 @@ function column({ stage, cells, counts }, now) {
   const reasons = [...Map.groupBy(explained, (it) => `${it.state} ${it.reason}`).values()];
   return h(
     `li.stage.is-${lookOf(cells[0]?.state ?? 'Waiting').tone}${isLarge ? '.large' : ''}`,
-    { 'aria-label': title, 'data-key': stage },
+    { 'aria-label': title, 'data-key': key },
     h('h3', {}, title, h('span.count', {}, `${counts.done} of ${counts.total} done`)),
     h(
       'div.named',
       {},
-      named.map((cell) => namedCell(cell, now)),
+      named.map((cell) => namedCell(cell, key, now)),
     ),
-    h('div.squares', {}, squares.map(square)),
+    h(
+      'div.squares',
+      {},
+      squares.map((cell) => square(cell, key)),
+    ),
     reasons.slice(0, MAX_REASONS).map(reason),
   );
 }
 
 /**
  * @param {Cell} cell
+ * @param {string} stageKey
  * @param {number} now
  */
-function namedCell(cell, now) {
+function namedCell(cell, stageKey, now) {
   const { label, symbol, tone } = lookOf(cell.state);
   const age = cell.isOver || cell.since === null ? '' : ` · ${duration(now - cell.since)}`;
   return h(
     `button.cell.is-${tone}`,
-    cellAttributes(cell),
+    cellAttributes(cell, stageKey),
     mark(symbol),
     h('b', {}, cell.namespace),
     h('small', {}, label + age),
@@ -149,18 +165,22 @@ function namedCell(cell, now) {
 /**
  * The Tab key skips the squares: the list of policies leads to the same pages.
  * @param {Cell} cell
+ * @param {string} stageKey
  */
-function square(cell) {
+function square(cell, stageKey) {
   const { symbol, tone } = lookOf(cell.state);
-  return h(`button.cell.is-${tone}`, { ...cellAttributes(cell), tabindex: -1 }, symbol);
+  return h(`button.cell.is-${tone}`, { ...cellAttributes(cell, stageKey), tabindex: -1 }, symbol);
 }
 
-/** @param {Cell} cell */
-function cellAttributes({ namespace, state, why, policies }) {
+/**
+ * @param {Cell} cell
+ * @param {string} stageKey
+ */
+function cellAttributes({ namespace, state, why, policies }, stageKey) {
   const name = `${namespace}: ${lookOf(state).label}`;
   return {
     type: 'button',
-    'data-key': namespace,
+    'data-key': `${stageKey} ${namespace}`,
     'data-policy': `${namespace}/${policies[0]?.name}`,
     'aria-label': name,
     title: why === '' ? name : `${name}: ${why}`,

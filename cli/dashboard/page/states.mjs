@@ -30,6 +30,7 @@ const LOOKS = {
   Waiting: ['Waiting', '○', 'muted'],
   Withdrawn: ['Withdrawn', '↶', 'muted'],
   Reverted: ['Reverted', '↶', 'muted'],
+  Replaced: ['Replaced', '»', 'muted'],
   NotReceived: ['Not received', '–', 'muted'],
   Done: ['Done', '✓', 'good'],
 };

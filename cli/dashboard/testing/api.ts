@@ -14,8 +14,10 @@ export type Api = {
   readonly kube: Kube;
   /** The created ReloadRequests and all patches, in order. */
   readonly writes: readonly (readonly [path: string, body: object])[];
-  /** Sends a MODIFIED event to the open watches of this resource. */
-  readonly change: (plural: keyof Objects, object: object) => void;
+  /** Sends an event, by default MODIFIED, to the open watches of this resource. */
+  readonly change: (plural: keyof Objects, object: object, type?: 'DELETED') => void;
+  /** Breaks the open watches. All later lists and watches fail. */
+  readonly cut: () => void;
 };
 
 type Responses = {
@@ -34,13 +36,22 @@ export function apiWith(
 ): Api {
   const writes: [string, object][] = [];
   const watches = new Map<string, PassThrough[]>();
+  let isCut = false;
+  let version = 5;
+  const requireConnection = () => {
+    if (isCut) throw new Error('the connection is cut');
+  };
   const pluralOf = (path: string) => path.split('/').at(-1) as keyof Objects;
   const kube: Partial<Kube> = {
     server: 'https://shop.example:6443',
     get: async <T>(path: string) =>
       (path.includes('/reloadrequests/') ? anAnswer() : (found[path] ?? null)) as T | null,
-    list: async <T>(path: string) => ({ metadata: {}, items: objects[pluralOf(path)] }) as T,
+    list: async <T>(path: string) => {
+      requireConnection();
+      return { metadata: {}, items: objects[pluralOf(path)] ?? [] } as T;
+    },
     watch: async (path: string, { signal }: CallOptions & { readonly signal: AbortSignal }) => {
+      requireConnection();
       if (path.endsWith('/log'))
         return Readable.from([Buffer.from(logs(path.split('/').at(-2) ?? ''))]);
       if (path.includes('/api/v1/query_range'))
@@ -72,8 +83,16 @@ export function apiWith(
   return {
     writes,
     kube: kube as Kube,
-    change: (plural, object) => {
-      for (const stream of watches.get(plural) ?? []) stream.write(event('MODIFIED', object));
+    change: (plural, object, type) => {
+      version += 1;
+      const { metadata } = object as { readonly metadata: object };
+      const changed = { ...object, metadata: { ...metadata, resourceVersion: String(version) } };
+      for (const stream of watches.get(plural) ?? [])
+        stream.write(event(type ?? 'MODIFIED', changed));
+    },
+    cut: () => {
+      isCut = true;
+      for (const stream of [...watches.values()].flat()) stream.destroy();
     },
   };
 }
