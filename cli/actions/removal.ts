@@ -243,15 +243,10 @@ async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]>
     })),
     ...secrets.map(({ metadata }) => ({ metadata, kind: SECRETS, ref: `Secret/${metadata.name}` })),
   ];
-  const namespaces = [...new Set(copies.flatMap(({ metadata }) => metadata.namespace ?? []))];
-  const readersByNamespace = new Map(
-    await Promise.all(namespaces.map(async (it) => [it, await findReaders(kube, it)] as const)),
-  );
+  const readers = Map.groupBy(copies.length === 0 ? [] : await listReaders(kube), ({ key }) => key);
   return copies.map(({ metadata, kind, ref }) => {
-    const readers = readersByNamespace.get(metadata.namespace ?? '') ?? [];
-    const ownerReferences = readers
-      .filter(({ refersTo }) => refersTo.has(ref))
-      .map(({ owner }) => owner);
+    const ownerReferences =
+      readers.get(`${metadata.namespace} ${ref}`)?.map((it) => it.owner) ?? [];
     if (ownerReferences.length === 0)
       return {
         description: 'copies of config that no pod uses',
@@ -290,23 +285,25 @@ async function orphanExternalCopies(kube: Kube): Promise<readonly RemovalStep[]>
 }
 
 /**
- * Lists the pods and workloads of a namespace, each with the ConfigMaps and Secrets that it refers
- * to.
+ * An entry for each pod or workload, and each ConfigMap or Secret that it refers to. `key` is such
+ * as `shop ConfigMap/web`.
  */
-async function findReaders(kube: Kube, namespace: string) {
-  const readPod = ({ metadata: { name, uid }, spec }: Pod) => ({
-    owner: { apiVersion: 'v1', kind: 'Pod', name, uid },
-    refersTo: new Set(referencesIn(spec)),
-  });
-  const podReaders = await listAs(kube, PODS, readPod, { namespace });
-  const workloadReaders = BUILT_IN_WORKLOADS.map(({ kind, ...resource }) => {
-    const readWorkload = ({ metadata: { name, uid }, spec }: Workload) => ({
-      owner: { apiVersion: resource.apiVersion, kind, name, uid },
-      refersTo: new Set(referencesIn(spec.template.spec)),
+async function listReaders(kube: Kube) {
+  const listKind = <T extends KubeObject>(
+    { kind, ...resource }: Resource & { readonly kind: string },
+    specOf: (object: T) => Referring,
+  ) =>
+    listAs(kube, resource, (object: T) => {
+      const { namespace, name, uid } = object.metadata;
+      const owner = { apiVersion: resource.apiVersion, kind, name, uid };
+      const references = new Set(referencesIn(specOf(object)));
+      return [...references].map((ref) => ({ key: `${namespace} ${ref}`, owner }));
     });
-    return listAs(kube, resource, readWorkload, { namespace });
-  });
-  return [...podReaders, ...(await Promise.all(workloadReaders)).flat()];
+  const lists = await Promise.all([
+    listKind({ ...PODS, kind: 'Pod' }, (it: Pod) => it.spec),
+    ...BUILT_IN_WORKLOADS.map((kind) => listKind(kind, (it: Workload) => it.spec.template.spec)),
+  ]);
+  return lists.flat(2);
 }
 
 async function unlabelNamespaces(kube: Kube): Promise<readonly RemovalStep[]> {

@@ -185,8 +185,12 @@ export async function readClasses(
 }
 
 /** The Reloads of the namespace, oldest first. */
-export async function listReloads({ kube, namespace }: Cluster): Promise<readonly Reload[]> {
-  const items = await listAll(kube, pathOf(RELOADS, { namespace }), withLeanMetadata<Reload>);
+export async function listReloads(
+  { kube, namespace }: Cluster,
+  { everywhere = false } = {},
+): Promise<readonly Reload[]> {
+  const path = pathIn(RELOADS, everywhere ? null : namespace);
+  const items = await listAll(kube, path, withLeanMetadata<Reload>);
   const creationTime = ({ metadata }: Reload) => metadata.creationTimestamp ?? '';
   return items
     .map((item) => ({ ...item, apiVersion: API_VERSION, kind: 'Reload' as const }))
@@ -198,6 +202,14 @@ export async function listReloads({ kube, namespace }: Cluster): Promise<readonl
 /** The Reloads that record a rollout of this policy. */
 export function rolloutsOf(policyName: string, reloads: readonly Reload[]): readonly Reload[] {
   return reloads.filter(({ spec }) => spec.policy === policyName);
+}
+
+/** Returns {@link rolloutsOf} for many policies, which may be in several namespaces. */
+export function indexReloads(
+  reloads: readonly Reload[],
+): (policy: ReloadPolicy) => readonly Reload[] {
+  const index = Map.groupBy(reloads, (it) => `${it.metadata.namespace}/${it.spec.policy}`);
+  return ({ metadata }) => index.get(`${metadata.namespace}/${metadata.name}`) ?? [];
 }
 
 export function findReload({ kube, namespace }: Cluster, name: string): Promise<Reload | null> {
@@ -216,7 +228,8 @@ export function indexRevisions(
   policies: readonly ReloadPolicy[],
   reloads: readonly Reload[],
 ): ReadonlyMap<string, readonly SourceRef[]> {
-  return new Map(policies.flatMap((policy) => [...keptRevisions(policy, reloads)]));
+  const reloadsOf = indexReloads(reloads);
+  return new Map(policies.flatMap((policy) => [...keptRevisions(policy, reloadsOf(policy))]));
 }
 
 /** Reads the kept copy of each source. Throws a message for the user if a copy is gone. */

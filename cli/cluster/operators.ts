@@ -18,6 +18,7 @@ import { nullIf } from '../../lib/kube/errors.ts';
 import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/planned-policy.ts';
 import { sayExcluded } from '../../lib/workloads/pod-marks.ts';
 import { type Cluster, listAll, MANAGER, withLeanMetadata } from './cluster.ts';
+import { createLookup, type Lookup } from './lookup.ts';
 
 /** Where to look for the operator if the user may not list Deployments in all namespaces. */
 const DEFAULT_NAMESPACE = 'fleet-reload-system';
@@ -193,6 +194,11 @@ export type Namespace = KubeObject;
 
 export function getNamespace({ kube }: Cluster, name: string): Promise<Namespace | null> {
   return kube.get<Namespace>(pathOf(NAMESPACES, { name }));
+}
+
+/** {@link getNamespace} for many names. */
+export function createNamespaceLookup({ kube }: Cluster): Lookup<Namespace> {
+  return createLookup(kube, NAMESPACES, null, withLeanMetadata<Namespace>);
 }
 
 /** A mistyped namespace must not look empty. A user may lack the right to read a Namespace. */

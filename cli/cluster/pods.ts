@@ -12,7 +12,7 @@ import { isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { SIDECAR_CONTAINER } from '../../lib/workloads/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/workloads/pods.ts';
-import { selects } from '../../lib/workloads/selector.ts';
+import { listLabels, selects } from '../../lib/workloads/selector.ts';
 import { templateName } from '../../lib/workloads/templates.ts';
 import { toProblem } from '../terminal/outcome.ts';
 import { type Cluster, listAll } from './cluster.ts';
@@ -53,8 +53,7 @@ export async function listPods(
   { kube }: Cluster,
   { metadata: { namespace }, spec }: ReloadPolicy,
 ): Promise<readonly Pod[]> {
-  const { matchLabels = {} } = spec.targets.selector ?? {};
-  const labels = Object.entries(matchLabels).map((pair) => pair.join('='));
+  const labels = listLabels(spec.targets.selector?.matchLabels);
   const pods = await listAll(kube, pathOf(PODS, { namespace }), (pod: RawPod) => stripPod(pod), {
     query: { labelSelector: labels.join(',') },
   });
@@ -64,15 +63,36 @@ export async function listPods(
 /**
  * The pods that the policy selects, sorted by name. Ended, terminating and Job pods are left out.
  */
-export function selectPods(
-  pods: readonly Pod[],
-  { targets }: ReloadPolicy['spec'],
-): readonly Pod[] {
+function selectPods(pods: readonly Pod[], { targets }: ReloadPolicy['spec']): readonly Pod[] {
   return pods
     .filter(
       (pod) => selects(targets, pod) && pod.phase !== 'ended' && !pod.terminating && !pod.isJob,
     )
     .toSorted((a, b) => a.name.localeCompare(b.name));
+}
+
+/**
+ * Returns {@link selectPods} for many policies. A policy is compared only with the pods that have
+ * the name of its workload, or its rarest label.
+ */
+export function indexPods(pods: readonly Pod[]): (policy: ReloadPolicy) => readonly Pod[] {
+  const entries = pods.flatMap((pod) =>
+    ['', (pod.controller ?? pod.owner)?.name, ...listLabels(pod.labels)].flatMap((mark) =>
+      mark === undefined ? [] : { key: `${pod.namespace} ${mark}`, pod },
+    ),
+  );
+  const index = Map.groupBy(entries, ({ key }) => key);
+  return ({ metadata: { namespace }, spec }) => {
+    const { workload, selector } = spec.targets;
+    const marks = workload ? [workload.name] : ['', ...listLabels(selector?.matchLabels)];
+    const [fewest = []] = marks
+      .map((mark) => index.get(`${namespace} ${mark}`) ?? [])
+      .toSorted((a, b) => a.length - b.length);
+    return selectPods(
+      fewest.map(({ pod }) => pod),
+      spec,
+    );
+  };
 }
 
 /**
@@ -102,13 +122,21 @@ export async function observePods(
   cluster: Cluster,
   policy: ReloadPolicy,
 ): Promise<readonly ObservedPod[]> {
-  const pods = await listPods(cluster, policy);
+  return await readReports(cluster.kube, policy, await listPods(cluster, policy));
+}
+
+/** Gives each of the policy's pods its report. */
+export async function readReports(
+  kube: Kube,
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+): Promise<readonly ObservedPod[]> {
   const sidecarName = sidecarOf(policy);
   const podsToRead = alwaysReplacesPods(policy)
     ? []
     : pods.filter((pod) => sidecarName(pod) !== null).slice(0, MAX_LOGS);
   const reports = await Promise.all(
-    podsToRead.map((pod) => readSidecarReport(cluster.kube, pod, sidecarName(pod))),
+    podsToRead.map((pod) => readSidecarReport(kube, pod, sidecarName(pod))),
   );
   return withReports(policy, pods, (pod) => reports[podsToRead.indexOf(pod)]);
 }

@@ -3,7 +3,7 @@
  * them.
  */
 
-import { type Kube, PODS, pathIn, pathOf } from '../../lib/kube/client.ts';
+import { type Kube, PODS, pathIn } from '../../lib/kube/client.ts';
 import { isJob } from '../../lib/workloads/pod-config.ts';
 import { isSidecarContainer, PIN_SUFFIX, SLOT_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import { ownerOf } from '../../lib/workloads/pod-owner.ts';
@@ -11,6 +11,7 @@ import { isLiveVolume, type PodSpec, referencesIn } from '../../lib/workloads/po
 import type { RawPod } from '../../lib/workloads/pods.ts';
 import { BUILT_IN_WORKLOADS, type RawWorkload } from '../../lib/workloads/workloads.ts';
 import { listAll } from './cluster.ts';
+import { createLookup, type Lookup } from './lookup.ts';
 import { formatWorkload } from './workloads.ts';
 
 export type StaleWorkload = {
@@ -39,12 +40,18 @@ export async function findStaleWorkloads(
   const affected = new Set<string>();
   for (const name of new Set(pods.map((it) => it.namespace)))
     if (await isAffected(name)) affected.add(name);
+  const lookups = new Map(
+    BUILT_IN_WORKLOADS.map((it) => [
+      it.kind as string,
+      createLookup(kube, it, namespace, readUpdates),
+    ]),
+  );
   const stale: StaleWorkload[] = [];
   for (const group of Map.groupBy(pods, (it) => `${it.namespace} ${it.workload}`).values()) {
     const [pod] = group;
     if (pod === undefined || !affected.has(pod.namespace)) continue;
     const podNames = group.map(({ name }) => name);
-    const remedy = await findRemedy(kube, pod, podNames);
+    const remedy = await findRemedy(lookups.get(pod.owner?.kind ?? ''), pod, podNames);
     stale.push({ namespace: pod.namespace, workload: pod.workload, remedy });
   }
   return stale;
@@ -93,8 +100,18 @@ function toStalePod({ metadata }: RawPod) {
   return { namespace, name, owner, controller, workload: formatWorkload(top.kind, top.name) };
 }
 
+/** What a `rollout restart` of the workload would leave as it is. */
+function readUpdates({ spec: { template, updateStrategy } = {} }: RawWorkload) {
+  return {
+    keepsSidecar: hasSidecar(template?.spec),
+    skipsPods:
+      updateStrategy?.type === 'OnDelete' || (updateStrategy?.rollingUpdate?.partition ?? 0) > 0,
+  };
+}
+
+/** `findWorkload` is undefined unless the pod belongs to a built-in kind of workload. */
 async function findRemedy(
-  kube: Kube,
+  findWorkload: Lookup<ReturnType<typeof readUpdates>> | undefined,
   { namespace, owner, controller, workload }: StalePod,
   podNames: readonly string[],
 ): Promise<string> {
@@ -102,12 +119,9 @@ async function findRemedy(
     podNames.length > 1 ? `, and then, one at a time, ${podNames.slice(1).join(', ')}` : '';
   const deletePods = `kubectl delete pod ${podNames[0]} -n ${namespace}${others}`;
   if (owner === null) return controller ? deletePods : 'create the pod again from its manifest';
-  const resource = BUILT_IN_WORKLOADS.find(({ kind }) => kind === owner.kind);
-  if (resource === undefined) return `kubectl argo rollouts restart ${owner.name} -n ${namespace}`;
-  const found = await kube.get<RawWorkload>(pathOf(resource, { namespace, name: owner.name }));
-  const { template, updateStrategy } = found?.spec ?? {};
-  if (hasSidecar(template?.spec)) return 'apply its manifest without the sidecar';
-  const skipsPods =
-    updateStrategy?.type === 'OnDelete' || (updateStrategy?.rollingUpdate?.partition ?? 0) > 0;
+  if (findWorkload === undefined)
+    return `kubectl argo rollouts restart ${owner.name} -n ${namespace}`;
+  const { keepsSidecar, skipsPods } = (await findWorkload({ namespace, name: owner.name })) ?? {};
+  if (keepsSidecar) return 'apply its manifest without the sidecar';
   return skipsPods ? deletePods : `kubectl rollout restart ${workload} -n ${namespace}`;
 }

@@ -4,11 +4,15 @@
 
 import { once } from 'node:events';
 import { InvalidArgumentError, Option } from 'commander';
-import { POLICIES, pathIn } from '../../lib/kube/client.ts';
+import pLimit from 'p-limit';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { PODS, POLICIES, pathIn } from '../../lib/kube/client.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
-import type { Cluster } from '../cluster/cluster.ts';
-import { listPolicies, listPoliciesIn, listReloads } from '../cluster/objects.ts';
-import { observePods } from '../cluster/pods.ts';
+import { Problem } from '../../lib/text/problem.ts';
+import { type RawPod, stripPod } from '../../lib/workloads/pods.ts';
+import { type Cluster, listAll } from '../cluster/cluster.ts';
+import { indexReloads, listPolicies, listPoliciesIn, listReloads } from '../cluster/objects.ts';
+import { indexPods, readReports, withReports } from '../cluster/pods.ts';
 import { multiClusterCommand } from '../commands/command.ts';
 import { groupChanges, viewGroups } from '../show/change-groups.ts';
 import type { Screen } from '../show/screen.ts';
@@ -23,7 +27,7 @@ import {
 import { createDashboard } from './dashboard.ts';
 import { createOverview, overviewOf } from './overview.ts';
 import type { Dashboard, ServeOptions } from './server.ts';
-import { policyView } from './view.ts';
+import { policyView, stableIfAllPodsRunIt } from './view.ts';
 
 type Options = {
   readonly allNamespaces?: true;
@@ -93,18 +97,29 @@ export const dashboard = multiClusterCommand<Options>(
   },
 );
 
+/** Each policy may read 50 logs at a time. */
+const MAX_POLICIES_AT_ONCE = 4;
+
 /** What the page would show now. */
 async function readView(cluster: Cluster, everywhere: boolean) {
-  const policies = await listPolicies(cluster, { everywhere });
-  const views = policies.map(async (policy) => {
-    const policyCluster = { ...cluster, namespace: policy.metadata.namespace };
-    const [reloads, pods] = await Promise.all([
-      listReloads(policyCluster),
-      observePods(policyCluster, policy).catch(toProblem),
-    ]);
-    return policyView({ policy, reloads, pods });
-  });
-  return { policies: await Promise.all(views), changes: viewGroups(groupChanges(policies)) };
+  const { kube, namespace } = cluster;
+  const podsPath = pathIn(PODS, everywhere ? null : namespace);
+  const [policies, reloadsOf, podsOf] = await Promise.all([
+    listPolicies(cluster, { everywhere }),
+    listReloads(cluster, { everywhere }).then(indexReloads),
+    listAll(kube, podsPath, (pod: RawPod) => stripPod(pod)).then(indexPods, toProblem),
+  ]);
+  const observe = async (policy: ReloadPolicy) => {
+    if (podsOf instanceof Problem) return podsOf;
+    // As on the page, no log is read if the status says what each pod runs.
+    return stableIfAllPodsRunIt(policy.status ?? {}) === null
+      ? await readReports(kube, policy, podsOf(policy))
+      : withReports(policy, podsOf(policy), () => undefined);
+  };
+  const views = await pLimit(MAX_POLICIES_AT_ONCE).map(policies, async (policy) =>
+    policyView({ policy, reloads: reloadsOf(policy), pods: await observe(policy) }),
+  );
+  return { policies: views, changes: viewGroups(groupChanges(policies)) };
 }
 
 /** Throws if the policies cannot be listed. The watches report their errors only on the page. */

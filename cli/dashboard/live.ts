@@ -23,8 +23,8 @@ import type { Log } from '../../lib/process/process.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/workloads/pods.ts';
 import { withLeanMetadata } from '../cluster/cluster.ts';
-import { withEffectiveSpec } from '../cluster/objects.ts';
-import { readSidecarReport, selectPods, withReports } from '../cluster/pods.ts';
+import { indexReloads, withEffectiveSpec } from '../cluster/objects.ts';
+import { indexPods, readSidecarReport, withReports } from '../cluster/pods.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { type GroupView, groupChanges, viewGroups } from '../show/change-groups.ts';
 import { createGateLines } from './gate-lines.ts';
@@ -110,18 +110,18 @@ export function watchCluster(
 
   const logs = createReportCache(kube);
   const charts = createGateLines(kube);
-  const targets = () =>
-    effectivePolicies().map((policy) => ({
-      policy,
-      pods: selectPods(pods.list(policy.metadata.namespace), policy.spec),
-    }));
+  const targets = () => {
+    const podsOf = indexPods(pods.list());
+    return effectivePolicies().map((policy) => ({ policy, pods: podsOf(policy) }));
+  };
   const pollLogsAndCharts = async () => {
     while (!signal.aborted) {
       if (isPageOpen() && pods.isSynced()) {
-        const { hasNewReport, hasOutdated } = await logs.read(targets());
+        const all = targets();
+        const { hasNewReport, hasOutdated } = await logs.read(all);
         if (hasNewReport) onChange();
         if (hasOutdated) continue;
-        const observed = targets().map((target) => ({ ...target, pods: logs.pods(target) }));
+        const observed = all.map((target) => ({ ...target, pods: logs.pods(target) }));
         if (await charts.read(observed, Date.now())) onChange();
       }
       await sleep(POLL_INTERVAL_MS, null, { signal }).catch(() => {});
@@ -150,22 +150,21 @@ export function watchCluster(
     return { failing: broken?.failing ?? null, readAt };
   };
 
-  const viewOf = (target: PolicyPods) => {
-    const { policy } = target;
-    const observed = pods.isSynced()
-      ? logs.pods(target)
-      : new Problem(pods.health().failing ?? 'they are being listed');
-    return policyView({
-      policy,
-      reloads: reloads.list(policy.metadata.namespace),
-      lines: charts.of(policy),
-      pods: observed,
+  const viewPolicies = () => {
+    const reloadsOf = indexReloads(reloads.list());
+    return targets().map((target) => {
+      const { policy } = target;
+      const observed = pods.isSynced()
+        ? logs.pods(target)
+        : new Problem(pods.health().failing ?? 'they are being listed');
+      const lines = charts.of(policy);
+      return policyView({ policy, reloads: reloadsOf(policy), lines, pods: observed });
     });
   };
   return {
     isKnown: () => policies.isSynced() || policies.health().failing !== null,
     currentView: () => ({
-      policies: targets().map(viewOf).toSorted(byUrgency),
+      policies: viewPolicies().toSorted(byUrgency),
       changes: viewGroups(groupChanges(policies.list())),
       ...readHealth(),
       ...notices,

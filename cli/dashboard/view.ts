@@ -104,7 +104,7 @@ export type PolicyView = {
 const MAX_ROLLOUTS = 20;
 
 /**
- * `reloads` are all Reloads of the namespace. A Problem in `pods` says why the pods are unknown.
+ * `reloads` are from the policy's namespace. A Problem in `pods` says why the pods are unknown.
  */
 export type ViewInput = {
   readonly policy: ReloadPolicy;

@@ -9,17 +9,17 @@ import { identify, isGenerated, policiesSelecting } from '../../lib/inject/claim
 import { PODS, pathIn } from '../../lib/kube/client.ts';
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { toPublicReason } from '../../lib/model/public-status.ts';
+import { indexPolicies } from '../../lib/policy/protection.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { isJob } from '../../lib/workloads/pod-config.ts';
 import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
-import { selects } from '../../lib/workloads/selector.ts';
 import { workloadId } from '../../lib/workloads/workload-id.ts';
 import { type Cluster, isAllowed, listAll } from '../cluster/cluster.ts';
 import { listPolicies, warnOfUnconfirmed } from '../cluster/objects.ts';
 import { warnOfProcessOne } from '../manifests/process-one.ts';
 import {
   type AnnotatedObject,
-  findToolSetups,
+  indexToolSetups,
   nameOf,
   readNamespace,
   STAKATER_RELOADER,
@@ -180,17 +180,19 @@ export function findOtherRestarts(
   policies: readonly ReloadPolicy[],
   objects: readonly AnnotatedObject[],
 ): string | null {
+  const policiesOf = indexPolicies(policies);
+  const findToolSetups = indexToolSetups(objects);
   const restarted = objects.flatMap((workload) => {
     const pods = {
       labels: workload.spec?.template?.metadata?.labels ?? {},
       owner: workloadId(workload.kind, workload.metadata.name),
     };
-    const selecting = policies.filter(({ spec }) => selects(spec.targets, pods));
+    const selecting = policiesOf(pods);
     if (selecting.length === 0) return [];
     // A generated policy works with Reloader: the annotation chooses the delivery, and Reloader's
     // restart goes in waves.
     const allowsReloader = selecting.every(isGenerated);
-    return findToolSetups(workload, objects)
+    return findToolSetups(workload)
       .filter(({ tool }) => !(allowsReloader && tool === STAKATER_RELOADER))
       .map(({ tool }) => `${tool} restarts those of ${nameOf(workload)}`);
   });
@@ -207,11 +209,12 @@ export async function checkProcessOne(
   cluster: Cluster,
   podName: string | undefined,
 ): Promise<readonly Finding[]> {
-  const policies = await listPolicies(cluster).catch(() => []);
+  const policiesOf = indexPolicies(await listPolicies(cluster).catch(() => []));
   const findWarnings = (pod: PodManifest) => {
     if (podName !== undefined && pod.metadata?.name !== podName) return [];
     if (isJob(pod.spec)) return [];
-    return policiesSelecting(identify(pod.metadata), policies).flatMap((policy) =>
+    const identity = identify(pod.metadata);
+    return policiesSelecting(identity, policiesOf(identity)).flatMap((policy) =>
       warnOfProcessOne(policy, pod).map((it) => `in pods of ${policy.metadata.name}, ${it}`),
     );
   };

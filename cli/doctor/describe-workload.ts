@@ -100,10 +100,9 @@ export function describeOtherWorkloads(
   allPods: readonly Pod[],
   allPolicies: readonly ReloadPolicy[],
 ): ProtectionRow[] {
+  const policiesIn = Map.groupBy(allPolicies, ({ metadata }) => metadata.namespace);
   return [...Map.groupBy(allPods, (pod) => pod.namespace)].flatMap(([namespace, inNamespace]) => {
-    const policiesOf = indexPolicies(
-      allPolicies.filter(({ metadata }) => metadata.namespace === namespace),
-    );
+    const policiesOf = indexPolicies(policiesIn.get(namespace) ?? []);
     return [...Map.groupBy(inNamespace, nameOtherWorkload)].map(([workload, pods]) => {
       const policies = [...new Set(pods.flatMap(policiesOf))];
       const enforcing = policies.filter(isEnforcing);

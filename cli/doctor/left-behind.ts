@@ -7,7 +7,7 @@ import { POLICIES, pathIn } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { hasOptInLabel } from '../../lib/workloads/pod-marks.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { findOperators, getNamespace } from '../cluster/operators.ts';
+import { createNamespaceLookup, findOperators } from '../cluster/operators.ts';
 import { describeStaleWorkload, findStaleWorkloads } from '../cluster/stale-workloads.ts';
 import { type Finding, failed } from './checks.ts';
 
@@ -17,9 +17,10 @@ export async function describeLeftBehind(
   everywhere = false,
 ): Promise<readonly string[]> {
   const isGone = await isUninstalled(cluster);
+  const findNamespace = createNamespaceLookup(cluster);
   const isUnserved = async (namespace: string) => {
     if (isGone) return true;
-    const found = await getNamespace(cluster, namespace).catch(nullIf('Forbidden'));
+    const found = await findNamespace({ name: namespace }).catch(nullIf('Forbidden'));
     return found !== null && !hasOptInLabel(found.metadata.labels);
   };
   const stale = await findStaleWorkloads(cluster.kube, everywhere ? null : cluster.namespace, {

@@ -3,14 +3,15 @@
  * `doctor` sums them up.
  */
 
+import pLimit from 'p-limit';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { PODS, pathIn } from '../../lib/kube/client.ts';
+import { type Labels, PODS, pathIn } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { type RawPod, stripPod } from '../../lib/workloads/pods.ts';
 import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
-import { getNamespace, listExcludedNamespaces } from '../cluster/operators.ts';
+import { createNamespaceLookup, listExcludedNamespaces } from '../cluster/operators.ts';
 import { listWorkloads } from '../cluster/workloads.ts';
 import {
   findSurroundings,
@@ -31,6 +32,8 @@ import { hasOtherWorkload, readsConfig } from './other-workloads.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
 import { findStrandedPods } from './stranded-pods.ts';
 import { findApiReads } from './workload-gaps.ts';
+
+const MAX_NAMESPACES_AT_ONCE = 16;
 
 type ListedWorkload = ReturnType<typeof readWorkload>;
 type WorkloadWithPods = ListedWorkload & Pick<WorkloadState, 'pods' | 'classOf'>;
@@ -64,8 +67,17 @@ export async function readProtection(
     .filter(canBeProtected)
     .map((it) => ({ ...it, classOf, pods: podsByOwner.get(ownerKey(it)) ?? [] }))
     .filter(needsRow);
-  for (const [namespace, inNamespace] of Map.groupBy(shown, (it) => it.namespace))
-    rows.push(...(await describeNamespace(cluster, namespace, inNamespace, policies)));
+  const policiesIn = Map.groupBy(policies, ({ metadata }) => metadata.namespace);
+  const findNamespace = createNamespaceLookup(cluster);
+  const described = await pLimit(MAX_NAMESPACES_AT_ONCE).map(
+    Map.groupBy(shown, (it) => it.namespace),
+    async ([name, inNamespace]) => {
+      const found = await findNamespace({ name }).catch(() => null);
+      const namespace = { name, labels: found && (found.metadata.labels ?? {}) };
+      return await describeNamespace(cluster, namespace, inNamespace, policiesIn.get(name) ?? []);
+    },
+  );
+  rows.push(...described.flat());
 
   return rows.toSorted(
     (a, b) => a.namespace.localeCompare(b.namespace) || a.workload.localeCompare(b.workload),
@@ -86,13 +98,11 @@ function needsRow(listed: WorkloadWithPods): boolean {
 /** One row for each workload. Without a policy, the row previews what the label would do. */
 async function describeNamespace(
   cluster: Cluster,
-  namespace: string,
+  { name: namespace, labels: namespaceLabels }: { name: string; labels: Labels | null },
   workloads: readonly WorkloadWithPods[],
-  allPolicies: readonly ReloadPolicy[],
+  policies: readonly ReloadPolicy[],
 ): Promise<readonly ProtectionRow[]> {
-  const namespaceObject = await getNamespace(cluster, namespace).catch(() => null);
-  const namespaceLabels = namespaceObject && (namespaceObject.metadata.labels ?? {});
-  const policiesOf = indexPolicies(allPolicies.filter((it) => it.metadata.namespace === namespace));
+  const policiesOf = indexPolicies(policies);
   const needsPreview = ({ workload }: ListedWorkload) =>
     workload.readsConfig && policiesOf(workload).length === 0;
   let surroundings: Promise<Surroundings> | undefined;

@@ -12,24 +12,29 @@ import {
 import { sameNamespace } from './files.ts';
 import { findSchemaDoubts } from './lint-schemas.ts';
 
+/** The objects of the files, by their names without a hash. */
+type SourcesByName = ReadonlyMap<string, readonly Source[]>;
+
+export function indexSources(objects: readonly Source[]): SourcesByName {
+  const sources = objects.filter(({ kind }) => kind === 'ConfigMap' || kind === 'Secret');
+  return Map.groupBy(sources, ({ metadata }) => withoutHash(String(metadata?.name ?? '')));
+}
+
 function findSource(
   policy: ReloadPolicy,
   { kind, name, object = name }: Pick<PolicySource, 'kind' | 'name' | 'object'>,
-  sources: readonly Source[],
+  sources: SourcesByName,
 ): Source | undefined {
-  const candidates = sources.filter(
-    (it) => it.kind === kind && sameNamespace(policy, it.metadata?.namespace),
-  );
+  const candidates = [withoutHash(object), name]
+    .flatMap((it) => sources.get(it) ?? [])
+    .filter((it) => it.kind === kind && sameNamespace(policy, it.metadata?.namespace));
   return (
     candidates.find((it) => it.metadata?.name === object) ??
     candidates.find((it) => withoutHash(it.metadata?.name ?? '') === name)
   );
 }
 
-export function sourceMistakes(
-  policy: ReloadPolicy,
-  sources: readonly Source[],
-): readonly string[] {
+export function sourceMistakes(policy: ReloadPolicy, sources: SourcesByName): readonly string[] {
   return sourcesOf(policy.spec.sources).flatMap((listed) => {
     const { kind, name, keys } = listed;
     const source = findSource(policy, listed, sources);
@@ -67,7 +72,7 @@ export type Source = ApiFields<
 export function schemaSourceMistakes(
   policy: ReloadPolicy,
   { source: name, key }: SchemaEntry,
-  sources: readonly Source[],
+  sources: SourcesByName,
 ): readonly string[] {
   const listed = sourcesOf(policy.spec.sources);
   // Without a list, the operator finds the sources in the pods.
@@ -90,7 +95,7 @@ export function schemaWarnings(
   policy: ReloadPolicy,
   entry: SchemaEntry,
   written: unknown,
-  sources: readonly Source[],
+  sources: SourcesByName,
 ): readonly string[] {
   const { source: name, key } = entry;
   const contents = (['ConfigMap', 'Secret'] as const).flatMap((kind) => {

@@ -10,10 +10,10 @@ import { type ReloadClassSpec, type ReloadPolicy } from '../../crds/reload-polic
 import { alwaysReplacesPods, mayReplacePods, takesNoPods } from '../../lib/inject/claim.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { windowOf } from '../../lib/policy/planned-policy.ts';
+import { indexPolicies } from '../../lib/policy/protection.ts';
 import { type SchemaEntry } from '../../lib/preflight/schema-faults.ts';
 import { lacksReadinessProbe } from '../../lib/workloads/pod-config.ts';
 import { warnOfDeadline } from '../../lib/workloads/replica-sets.ts';
-import { selects } from '../../lib/workloads/selector.ts';
 import { findUnlistedSources } from '../cluster/objects.ts';
 import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
 import { describeError, done, misused, type Outcome, refused } from '../terminal/outcome.ts';
@@ -31,6 +31,7 @@ import {
 } from './files.ts';
 import { findSchemaDoubts, findSchemaMistakes } from './lint-schemas.ts';
 import {
+  indexSources,
   type Source,
   schemaSourceMistakes,
   schemaWarnings,
@@ -64,7 +65,8 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     kind === 'ReloadClass' && spec ? [{ ...it, spec: spec as ReloadClassSpec }] : [],
   );
   const templates = findTemplates(objects);
-  const sources = objects.map(({ value }) => value as Source);
+  const sources = indexSources(objects.map(({ value }) => value as Source));
+  const { policiesOf, templatesOf } = matchTemplates(policies, templates);
   const checkEachPolicy = (check: (policy: (typeof policies)[number]) => readonly string[]) =>
     policies.flatMap((policy) =>
       check(policy).map(
@@ -85,11 +87,13 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
         ...findSchemaMistakes(entry),
         ...schemaSourceMistakes(policy, entry, sources),
       ]),
-      ...selectorMistakes(policy, templates),
+      ...(templatesOf(policy).length > 0 ? [] : selectorMistakes(policy, templates)),
       ...sourceMistakes(policy, sources),
     ]),
     ...templates.flatMap((it) =>
-      templateMistakes(it, policies).map((message) => `${it.location}: ${it.owner.key} ${message}`),
+      templateMistakes(it, policiesOf(it)).map(
+        (message) => `${it.location}: ${it.owner.key} ${message}`,
+      ),
     ),
   ];
   if (mistakes.length > 0) return refused([...mistakes, ...fileWarnings]);
@@ -100,7 +104,7 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     ),
   );
   const policyWarnings = checkEachPolicy((policy) => {
-    const selected = templates.filter((template) => selectsTemplate(policy, template));
+    const selected = templatesOf(policy);
     return [
       ...findWeakChecks(policy, selected),
       ...checkEachSchema(policy, (entry, i) =>
@@ -117,7 +121,7 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     ...fileWarnings,
     ...policyWarnings,
     ...classWarnings,
-    ...templates.flatMap((it) => findLeftOutConfig(it, policies)),
+    ...templates.flatMap((it) => findLeftOutConfig(it, policiesOf(it))),
   ];
   const summary = `${countObjects(policies.length, others)}: ${countWarnings(warnings)}`;
   return {
@@ -207,9 +211,9 @@ function findWeakChecks(
 /** Several policies may share the config of one pod. */
 function findLeftOutConfig(
   template: PodTemplateRef & { readonly location: string },
-  policies: readonly ReloadPolicy[],
+  selectingPolicies: readonly ReloadPolicy[],
 ): readonly string[] {
-  const enforcing = policies.filter((it) => !takesNoPods(it) && selectsTemplate(it, template));
+  const enforcing = selectingPolicies.filter((it) => !takesNoPods(it));
   return findUnlistedSources(template.pod, enforcing).map(
     (warning) => `${template.location}: ${template.owner.key}: ${warning}`,
   );
@@ -265,13 +269,13 @@ function indexWrittenSchemas(files: readonly ManifestFile[]) {
   };
 }
 
+/** For a policy that selects no template. */
 function selectorMistakes(
   policy: ReloadPolicy,
   templates: readonly PodTemplateRef[],
 ): readonly string[] {
   const inNamespace = templates.filter(({ namespace }) => sameNamespace(policy, namespace));
-  if (inNamespace.length === 0 || inNamespace.some((template) => selectsTemplate(policy, template)))
-    return [];
+  if (inNamespace.length === 0) return [];
   if (policy.spec.targets.selector)
     return [
       'spec.targets.selector selects none of the pods in the files: give it labels of a pod template',
@@ -283,9 +287,8 @@ function selectorMistakes(
 
 function templateMistakes(
   template: PodTemplateRef,
-  policies: readonly ReloadPolicy[],
+  selectingPolicies: readonly ReloadPolicy[],
 ): readonly string[] {
-  const selectingPolicies = policies.filter((policy) => selectsTemplate(policy, template));
   if (selectingPolicies.length === 0) return [];
   const replacing = selectingPolicies.filter(mayReplacePods).map(({ metadata }) => metadata.name);
   const refusals = injectEach(
@@ -301,9 +304,18 @@ function templateMistakes(
     : refusals;
 }
 
-function selectsTemplate(policy: ReloadPolicy, { pod, owner, namespace }: PodTemplateRef): boolean {
-  return (
-    sameNamespace(policy, namespace) &&
-    selects(policy.spec.targets, { labels: pod.metadata?.labels ?? {}, owner })
+/** Finds which policy selects which pod template. */
+function matchTemplates(policies: readonly ReloadPolicy[], templates: readonly PodTemplateRef[]) {
+  const findPolicies = indexPolicies(policies);
+  const policiesOf = ({ pod, owner, namespace }: PodTemplateRef) =>
+    findPolicies({ labels: pod.metadata?.labels ?? {}, owner }).filter((policy) =>
+      sameNamespace(policy, namespace),
+    );
+  const pairs = templates.flatMap((template) =>
+    policiesOf(template).map((policy) => ({ policy, template })),
   );
+  const byPolicy = Map.groupBy(pairs, ({ policy }) => policy);
+  const templatesOf = (policy: ReloadPolicy) =>
+    (byPolicy.get(policy) ?? []).map(({ template }) => template);
+  return { policiesOf, templatesOf };
 }

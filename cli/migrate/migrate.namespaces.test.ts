@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findToolSetups } from './migrate.ts';
+import { indexToolSetups } from './migrate.ts';
 
 const WORKLOAD = {
   kind: 'Deployment',
@@ -16,7 +16,7 @@ test("a source's annotations count unless the source is in another namespace", (
   const annotations = { 'reloader.stakater.com/ignore': 'true' };
   const sources = ['shop', undefined, 'blog'].map((namespace) => {
     const ignored = { kind: 'ConfigMap', metadata: { name: 'web', namespace, annotations } };
-    return findToolSetups(WORKLOAD as never, [ignored as never])[0]?.sources;
+    return indexToolSetups([ignored as never])(WORKLOAD as never)[0]?.sources;
   });
   assert.deepEqual(sources, [[], [], ['ConfigMap/web']]);
 });

@@ -42,15 +42,20 @@ type ToolSetup = {
 };
 
 /**
- * The setup of each tool that acts on this workload. To support another tool, add its reader to
- * this list.
+ * Returns a function that finds the setup of each tool that acts on a workload. To support another
+ * tool, add its reader to the list.
  */
-export function findToolSetups(
-  workload: AnnotatedObject,
+export function indexToolSetups(
   objects: readonly AnnotatedObject[],
-): readonly ToolSetup[] {
-  const neighbors = objects.filter((object) => mayShareNamespace(workload, object));
-  return [readReloader, readWave, readSpring].flatMap((read) => read(workload, neighbors) ?? []);
+): (workload: AnnotatedObject) => readonly ToolSetup[] {
+  const byName = Map.groupBy(objects, ({ kind, metadata }) => `${kind}/${metadata.name}`);
+  const ofSpring = listSpringObjects(objects);
+  return (workload) => {
+    const references = referencesIn(workload.spec?.template?.spec ?? {});
+    const related = new Set([...ofSpring, ...references.flatMap((it) => byName.get(it) ?? [])]);
+    const neighbors = [...related].filter((object) => mayShareNamespace(workload, object));
+    return [readReloader, readWave, readSpring].flatMap((read) => read(workload, neighbors) ?? []);
+  };
 }
 
 /** A manifest without a namespace can be applied to any namespace. */
@@ -69,14 +74,16 @@ export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
   const workloads = objects.filter(({ spec }) => spec?.template !== undefined);
   // If several tools act on one workload, the first tool gives the policy. The others only cause a
   // warning.
+  const findToolSetups = indexToolSetups(objects);
   const found = workloads.flatMap((workload) => {
-    const [setup, ...others] = findToolSetups(workload, objects);
+    const [setup, ...others] = findToolSetups(workload);
     return setup === undefined ? [] : [{ setup, others }];
   });
   if (found.length === 0)
     return refused(
       'no workload has annotations of Stakater Reloader or wave, and no source those of the Spring watcher',
     );
+  const namesakes = Map.groupBy(workloads, ({ metadata }) => metadata.name);
   const policies: object[] = [];
   const stderr: string[] = [];
   for (const { setup, others } of found) {
@@ -87,7 +94,7 @@ export function migrateObjects(objects: readonly AnnotatedObject[]): Outcome {
       ...others.map((it) => `${label}: ${it.tool} also reloads it: remove its annotations`),
     );
     const message = explainNoPolicy(setup);
-    if (message === null) policies.push(buildPolicy(setup, choosePolicyName(workload, workloads)));
+    if (message === null) policies.push(buildPolicy(setup, choosePolicyName(workload, namesakes)));
     else stderr.push(`${label}: no policy: ${message}`);
   }
   return { exitCode: 0, stdout: policies.map((policy) => printYaml(policy)).join('---\n'), stderr };
@@ -138,10 +145,10 @@ function restartsForAllReferences({ workload, sources, handle }: ToolSetup): boo
 /** The policy gets the workload's name. The kind is added if two workloads have the same name. */
 function choosePolicyName(
   { kind, metadata: { name, namespace } }: AnnotatedObject,
-  workloads: readonly AnnotatedObject[],
+  workloadsByName: ReadonlyMap<string, readonly AnnotatedObject[]>,
 ): string {
-  const sameName = workloads.filter(
-    ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
+  const sameName = (workloadsByName.get(name) ?? []).filter(
+    ({ metadata }) => metadata.namespace === namespace,
   );
   return sameName.length > 1 ? `${name}-${kind.toLowerCase()}` : name;
 }
@@ -333,6 +340,21 @@ function readSpring(
     handle: { http: refreshEndpoint(first.service, template) },
     gaps,
   };
+}
+
+/** The sources whose edits refresh an app, and the Services of those apps. */
+function listSpringObjects(objects: readonly AnnotatedObject[]): readonly AnnotatedObject[] {
+  const services = objects.filter(({ kind }) => kind === 'Service');
+  const servicesByName = Map.groupBy(services, ({ metadata }) => metadata.name);
+  const involved = new Set(
+    objects.flatMap((source) => {
+      const { name, annotations } = source.metadata;
+      const namesApps = Object.keys(annotations ?? {}).some((it) => it.startsWith('spring.cloud.'));
+      const candidates = namesApps ? services : (servicesByName.get(name) ?? []);
+      return candidates.flatMap((it) => (isRefreshedBy(source, it) ? [source, it] : []));
+    }),
+  );
+  return objects.filter((it) => involved.has(it));
 }
 
 /**

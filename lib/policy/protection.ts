@@ -22,7 +22,7 @@ import {
 import { isOtherOwner, qualifyKind } from '../workloads/pod-owner.ts';
 import { isSpecTooLarge } from '../workloads/pod-size.ts';
 import { configIn, hasInlineConfig, type PodTemplate } from '../workloads/pod-spec.ts';
-import { type Selectable, selects } from '../workloads/selector.ts';
+import { listLabels, type Selectable, selects } from '../workloads/selector.ts';
 import { workloadId } from '../workloads/workload-id.ts';
 import { WORKLOADS } from '../workloads/workloads.ts';
 
@@ -146,15 +146,34 @@ export function indexPolicies(
     ({ spec: { targets } }) =>
       targets.workload && workloadId(targets.workload.kind, targets.workload.name).key,
   );
-  const withSelector = byOwner.get(undefined) ?? [];
+  const findBySelector = indexSelectors(byOwner.get(undefined) ?? []);
   const findByOwner = ({ owner, controller }: Selectable) => {
     const id = controller ? workloadId(qualifyKind(controller), controller.name) : owner;
     return (id && byOwner.get(id.key)) ?? [];
   };
-  return (workload) => [
-    ...findByOwner(workload),
-    ...withSelector.filter(({ spec }) => selects(spec.targets, workload)),
-  ];
+  return (workload) => [...findByOwner(workload), ...findBySelector(workload)];
+}
+
+/** Each selector is filed under its rarest label, so a workload is compared with few of them. */
+function indexSelectors(policies: readonly ReloadPolicy[]) {
+  const entries = policies.map((policy, position) => {
+    return { policy, position, labels: listLabels(policy.spec.targets.selector?.matchLabels) };
+  });
+  const uses = Map.groupBy(
+    entries.flatMap(({ labels }) => labels),
+    (label) => label,
+  );
+  const count = (label: string) => uses.get(label)?.length ?? 0;
+  const index = Map.groupBy(
+    entries,
+    ({ labels }) => labels.toSorted((a, b) => count(a) - count(b))[0],
+  );
+  return (workload: Selectable) =>
+    [undefined, ...listLabels(workload.labels)]
+      .flatMap((label) => index.get(label) ?? [])
+      .filter(({ policy }) => selects(policy.spec.targets, workload))
+      .toSorted((a, b) => a.position - b.position)
+      .map(({ policy }) => policy);
 }
 
 /** Pods are moving to a candidate, or back from it. */

@@ -55,6 +55,11 @@ export function matches({ matchLabels, matchExpressions }: Selector, labels: Lab
   });
 }
 
+/** Such as `app=web`. */
+export function listLabels(labels: Labels | undefined): readonly string[] {
+  return Object.entries(labels ?? {}).map((pair) => pair.join('='));
+}
+
 /** How many labels, conditions and values a pod is compared with at most. */
 export function conditionsIn({ matchLabels = {}, matchExpressions = [] }: Selector): number {
   return (
