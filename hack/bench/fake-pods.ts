@@ -5,6 +5,7 @@ import { execFile } from 'node:child_process';
 import { hash, randomUUID } from 'node:crypto';
 import { promisify } from 'node:util';
 import pLimit from 'p-limit';
+import { API_VERSION, GROUP } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { keyOf } from '../../lib/kube/cache.ts';
 import { type Kube, POLICIES, pathIn } from '../../lib/kube/client.ts';
@@ -145,17 +146,19 @@ function timestamp(): string {
 const OBJECTS_PER_PROCESS = 500;
 
 /**
- * Writes objects of built-in kinds straight into etcd, with their status. That takes far less CPU
+ * Writes objects straight into etcd, with their status. That takes far less CPU
  * time than the API. Each object gets its own write. Objects of one transaction would share a
  * resourceVersion, and a watch that resumes there would miss some.
  */
 export async function store(
-  objects: readonly (FakePod & { readonly kind: string })[],
+  objects: readonly (FakePod & { readonly apiVersion: string; readonly kind: string })[],
 ): Promise<void> {
   const base64 = (text: string) => Buffer.from(text).toString('base64');
   for (let from = 0; from < objects.length; from += OBJECTS_PER_PROCESS) {
     const requests = objects.slice(from, from + OBJECTS_PER_PROCESS).map((object) => {
-      const key = `/registry/${object.kind.toLowerCase()}s/${keyOf(object)}`;
+      const group = object.apiVersion === API_VERSION ? `${GROUP}/` : '';
+      const plural = `${object.kind.toLowerCase().replace(/y$/, 'ie')}s`;
+      const key = `/registry/${group}${plural}/${keyOf(object)}`;
       const body = JSON.stringify({ key: base64(key), value: base64(JSON.stringify(object)) });
       return `url = http://127.0.0.1:2379/v3/kv/put\nfail\ndata = ${body}\n`;
     });

@@ -1,6 +1,6 @@
 #!/bin/bash
 # run.sh: measures the figures of docs/operations/measurements.md. ONLY="plan link" picks benchmarks. KEEP=1 keeps the last cluster.
-# With BASELINE=folder, `link` and `plugin` also measure that checkout.
+# With BASELINE=folder, `link` also measures that checkout, and `plugin` measures only that one.
 # The table is left in dist/bench/measurements.md. `peers` needs Go, to build Stakater Reloader.
 . "$(dirname "$0")/../make/lib.sh"
 

@@ -7,26 +7,11 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { PROBE_LABEL } from '../../lib/access/webhook-probe.ts';
 import { type Kube, type KubeObject, PODS, pathIn, policiesAt } from '../../lib/kube/client.ts';
 import { deriveDigestKeys, digestKeyOf, digestOf } from '../../lib/sources/content.ts';
-import { COPY_LABEL, keptName, SOURCE_ANNOTATION } from '../../lib/sources/revisions.ts';
-import {
-  DETACHED_PREFIX,
-  PROTECT_LABEL,
-  SLOT_ANNOTATION,
-  TEMPLATE_HASH,
-} from '../../lib/workloads/pod-marks.ts';
-import { SET_ANNOTATIONS } from '../../lib/workloads/replica-sets.ts';
+import { DETACHED_PREFIX, PROTECT_LABEL, TEMPLATE_HASH } from '../../lib/workloads/pod-marks.ts';
 import { apply, manifest } from '../../test/on-cluster/twin/stage/api.ts';
 import { type Cluster, createCluster } from '../../test/support/cluster.ts';
-import {
-  containerNamed,
-  type FakePod,
-  makeNamespace,
-  makePods,
-  mapConcurrently,
-  metadataFor,
-  readyPod,
-  store,
-} from './fake-pods.ts';
+import { makeNamespace, makePods, mapConcurrently, store } from './fake-pods.ts';
+import { aConfigMap, aCopy, aPinnedDeployment, HASH } from './fake-workloads.ts';
 import { bySize, type Figure, type Findings, median, p99 } from './findings.ts';
 import { cpuMsOf, memoryOf, untilIdle, waitUntil } from './measure.ts';
 import { METRICS_TOKEN, operatorsWrites, startOperator } from './operator.ts';
@@ -45,7 +30,6 @@ const BETWEEN_EDITS_MS = 200;
 const SETTLE_MS = 60_000;
 const IDLE_MS = 60_000;
 const SYSTEM = 'fleet-reload-system';
-const HASH = '7d4b9c6f58';
 /** About 1 KB of config, like that of a small app. */
 const CONTENT = 'key: value\n'.repeat(90);
 
@@ -241,72 +225,13 @@ async function grow(kube: Kube, size: number): Promise<void> {
   await operator.stop();
 }
 
-/**
- * A ConfigMap, a Deployment that mounts it, its ReplicaSet, and pods that are pinned to a copy of
- * the ConfigMap.
- */
 function objectsOf(namespace: string, name: string, digestKey: Buffer) {
-  const labels = { app: name, 'app.kubernetes.io/managed-by': 'Helm' };
-  const hashed = { ...labels, [TEMPLATE_HASH]: HASH };
-  const specWith = (configMap: string) => ({
-    containers: [
-      { ...containerNamed('app'), volumeMounts: [{ name: 'config', mountPath: '/etc/app' }] },
-    ],
-    volumes: [{ name: 'config', configMap: { name: configMap } }],
-  });
-  const controller = (kind: string, metadata: FakePod['metadata'], matchLabels: object) => ({
-    apiVersion: 'apps/v1',
-    kind,
-    metadata,
-    spec: {
-      replicas: REPLICAS,
-      selector: { matchLabels },
-      template: { metadata: { labels: matchLabels }, spec: specWith(name) },
-    },
-    status: {
-      observedGeneration: 1,
-      replicas: REPLICAS,
-      readyReplicas: REPLICAS,
-      availableReplicas: REPLICAS,
-    },
-  });
-  const ownedBy = ({ apiVersion, kind, metadata }: ReturnType<typeof controller>) => ({
-    labels: hashed,
-    ownerReferences: [
-      { apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true },
-    ],
-  });
-  const deployment = controller('Deployment', metadataFor(namespace, name), labels);
-  const annotations = { [SET_ANNOTATIONS.revision]: '1', [SET_ANNOTATIONS.desired]: `${REPLICAS}` };
-  const set = controller(
-    'ReplicaSet',
-    metadataFor(namespace, `${name}-${HASH}`, { ...ownedBy(deployment), annotations }),
-    hashed,
-  );
-  const source = {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: metadataFor(namespace, name),
-    data: { app: `# ${name}\n${CONTENT}` },
-  };
-  const copyName = keptName(
-    name,
-    digestOf(
-      [{ key: 'app', bytes: Buffer.from(source.data.app) }],
-      deriveDigestKeys(digestKey)(namespace, 'ConfigMap'),
-    ),
-  );
-  const marks = {
-    labels: { [COPY_LABEL]: 'revision' },
-    annotations: { [SOURCE_ANNOTATION]: name },
-  };
-  const copy = { ...source, immutable: true, metadata: metadataFor(namespace, copyName, marks) };
-  const pods = Array.from({ length: REPLICAS }, (_, i) => {
-    const metadata = metadataFor(namespace, `${name}-${HASH}-${i}`, {
-      ...ownedBy(set),
-      annotations: { [SLOT_ANNOTATION]: `${name}-${i}` },
-    });
-    return readyPod(metadata, specWith(copyName));
-  });
-  return [source, copy, deployment, set, ...pods];
+  const content = `# ${name}\n${CONTENT}`;
+  const files = [{ key: 'app', bytes: Buffer.from(content) }];
+  const digest = digestOf(files, deriveDigestKeys(digestKey)(namespace, 'ConfigMap'));
+  return [
+    aConfigMap(namespace, name, content),
+    aCopy(namespace, name, content, digest),
+    ...aPinnedDeployment(namespace, name, digest, REPLICAS),
+  ];
 }
