@@ -1563,6 +1563,15 @@ spec:
                           minLength: 1
                           maxLength: 256
                         x-kubernetes-list-type: atomic
+                      templatePaths:
+                        description: The directories of templates that the image's entrypoint renders once. A reload does not read a source that is mounted there.
+                        type: array
+                        maxItems: 8
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                        x-kubernetes-list-type: atomic
                       apiConfigMaps:
                         description: The names of the ConfigMaps that the program reads through the Kubernetes API. Their edits reach all pods at once, so kubectl reload status lists them as a gap.
                         type: array

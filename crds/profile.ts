@@ -84,6 +84,11 @@ export const Profile = z.object({
     .describe(
       'The directories of trusted keys and certificates, which the program rereads automatically. A source that is mounted there is treated like a certificate.',
     ),
+  templatePaths: texts(8)
+    .optional()
+    .describe(
+      "The directories of templates that the image's entrypoint renders once. A reload does not read a source that is mounted there.",
+    ),
   apiConfigMaps: texts(8)
     .optional()
     .describe(

@@ -29,6 +29,7 @@ import {
 } from './delivery-annotation.ts';
 import {
   hasReloader,
+  isRenderedAtStart,
   type KnownProgram,
   readsAsConfig,
   readsAsTrusted,
@@ -291,14 +292,11 @@ function supportsReload({ endpoint, profile }: KnownProgram): boolean {
 }
 
 /** Watch and Reload need a directory mount: variables and subPath mounts are never updated. */
-function isPossible(
-  delivery: Delivery,
-  { directories }: SourceUse,
-  reloaded: KnownProgram | null,
-): boolean {
-  if (delivery === 'Reload')
-    return directories.some(({ container }) => container === reloaded?.container);
-  return delivery !== 'Watch' || directories.length > 0;
+function isPossible(delivery: Delivery, use: SourceUse, reloaded: KnownProgram | null): boolean {
+  const { directories } = use;
+  if (delivery !== 'Reload') return delivery !== 'Watch' || directories.length > 0;
+  if (reloaded === null || isRenderedAtStart(reloaded, use)) return false;
+  return directories.some(({ container }) => container === reloaded.container);
 }
 
 /**

@@ -17,6 +17,8 @@ export type KnownProgram = {
   readonly container: string;
   readonly profile: Profile;
   readonly paths: readonly string[];
+  /** The files that the container's own command renders, as with `envsubst <a.template`. */
+  readonly templates: readonly string[];
   /** The profile's endpoint for a reload, if the container's flags let us use it. */
   readonly endpoint: { readonly port: number; readonly path: string } | null;
 };
@@ -24,6 +26,7 @@ export type KnownProgram = {
 // The lookbehinds exclude "preload", and words such as "cloudwatcher".
 const RELOADER_NAME = /(?<!p)reload|(?<![a-z])watcher/;
 const RELOADER_ARGUMENT = /(?<!p)reload|inotify|(?<![a-z])watch(ed)?[-_]?(dir|file|path|config)/;
+const TEMPLATE_FILE = /(?<![\w./-])\/[\w./-]+\.(template|tmpl|tpl)\b/g;
 
 /** The profiles of a class come first, and replace built-in ones of the same name. */
 export function profilesOfClass(
@@ -51,6 +54,7 @@ export function recognizePrograms(
       container: program.container,
       profile,
       paths: findPaths(profile, words),
+      templates: words.includes('envsubst') ? (program.commandLine.match(TEMPLATE_FILE) ?? []) : [],
       endpoint: findEndpoint(profile, words),
     };
   });
@@ -91,10 +95,22 @@ function findEndpoint({ http }: Profile, words: readonly string[]): KnownProgram
 }
 
 /** Whether the program has the source in a directory at, above or below one of its paths. */
-export function readsAsConfig(program: KnownProgram, { directories }: SourceUse): boolean {
-  const own = directories.filter(({ container }) => container === program.container);
+export function readsAsConfig(program: KnownProgram, use: SourceUse): boolean {
+  if (isRenderedAtStart(program, use)) return false;
+  const own = use.directories.filter(({ container }) => container === program.container);
   return own.some(({ path }) =>
     program.paths.some((it) => isWithin(it, path) || isWithin(path, it)),
+  );
+}
+
+/** The program reads a copy that was made from the source, so a reload misses an edit. */
+export function isRenderedAtStart(program: KnownProgram, { directories }: SourceUse): boolean {
+  const own = directories.filter(({ container }) => container === program.container);
+  const { templatePaths = [] } = program.profile;
+  return own.some(
+    ({ path }) =>
+      templatePaths.some((it) => isWithin(path, it)) ||
+      program.templates.some((it) => isWithin(it, path)),
   );
 }
 
