@@ -21,7 +21,11 @@ RUN mkdir /accounts \
   && printf 'root:x:0:0:root:/:/sbin/nologin\nnonroot:x:65532:65532::/tmp:/sbin/nologin\n' >/accounts/passwd \
   && printf 'root:x:0:\nnonroot:x:65532:\n' >/accounts/group
 COPY . .
-RUN node hack/images/write-bundles.ts /out
+# For another architecture, npm fetches one more binary.
+ARG TARGETARCH
+RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca \
+  if [ -s /run/secrets/ca ]; then export NODE_EXTRA_CA_CERTS=/run/secrets/ca; fi \
+  && node hack/images/write-bundles.ts /out ${TARGETARCH}
 
 FROM ${NODE_IMAGE} AS nodejs
 

@@ -59,6 +59,39 @@ const PodCounts = z.object({
   ready: count().describe('The number of pods whose app containers are all ready.'),
 });
 
+/** The most entries of each list in `reads`. */
+export const READ_FILES_MAX = 20;
+
+const SourceKey = z.object({
+  kind: z.enum(['ConfigMap', 'Secret']).describe("The source's kind."),
+  name: z.string().max(253).describe("The source's name."),
+  key: z.string().max(253).describe('The key of the file.'),
+});
+
+const Reads = z.object({
+  changed: z
+    .array(
+      SourceKey.extend({
+        read: count().describe('The number of pods that have read the new content.'),
+        unread: count().describe(
+          'The number of pods that read the file at their start, and have not read the new content.',
+        ),
+        unknown: count().describe(
+          'The number of other pods that have the new content. Their app may read the file only on request, or a command may have been the reader.',
+        ),
+      }),
+    )
+    .max(READ_FILES_MAX)
+    .describe('Up to 20 files that the last reload changed, or that are still unread.'),
+  startOnly: z
+    .array(SourceKey)
+    .max(READ_FILES_MAX)
+    .describe('Up to 20 files that the app read at its start, and not after a reload.'),
+  unwatched: count().describe(
+    'The number of pods whose sidecar cannot see reads, because inotify is missing or used up.',
+  ),
+});
+
 const Revision = z.object({
   name: revisionName('name').describe("The revision's name."),
   sources: RevisionSources.describe('The sources in the revision, in the order of spec.sources.'),
@@ -276,6 +309,7 @@ export const ReloadPolicyStatus = z.object({
     .max(SOURCES_MAX)
     .optional()
     .describe('The most recently observed version of each source, in the order of spec.sources.'),
+  reads: Reads.optional().describe('The files that the sidecars have seen their apps read.'),
   failedPods: z
     .array(FailedPod)
     .max(FAILED_PODS_MAX)

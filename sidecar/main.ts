@@ -42,8 +42,10 @@ import {
   readTrustedCas,
   storeCa,
 } from './link/operator-stream.ts';
+import { createReadReporter } from './link/read-reporter.ts';
 import { createJsonLog, createQuote, type Log } from './log/json-log.ts';
 import { readOptions } from './options.ts';
+import { createReadWatcher, type ReadWatcher } from './reads/read-watcher.ts';
 import { awaitFiles, recoverJournal } from './runtime/boot.ts';
 import { createDriver, type Driver, withFailpoint } from './runtime/drive.ts';
 import { createEffectRunner } from './runtime/effects.ts';
@@ -82,15 +84,24 @@ function main(): void {
       }),
     send: (frame) => stream?.send(frame),
   });
+  const reads = createReadWatcher({
+    folders,
+    state: options.state,
+    now: monotonic,
+    onChange: () => readReporter.flush(),
+  });
+  const readReporter = createReadReporter(reads, (frame) => stream?.send(frame));
   const send = (frame: Want | Ack | Reloading): boolean => {
     if (frame.type === 'ack') {
-      logAck(frame, log);
+      // The operator must not see `Confirmed` before it knows of a missing read.
+      readReporter.flush();
+      logAck(frame, reads, log);
       freeMemory();
       void probeRepeater.acked(frame);
     }
     return stream?.send(frame) ?? false;
   };
-  const setup = { options, folders, log };
+  const setup = { options, folders, log, reads, readReporter };
   const sidecar = { ...setup, ...startStateMachine(setup, send) };
   stream = connectToOperator(sidecar, probeRepeater, (frame) => live?.noteSeen(frame));
   const live = options.live === null ? null : followLiveSources(sidecar, options.live, stream);
@@ -123,6 +134,8 @@ type Setup = {
   readonly options: ReturnType<typeof readOptions>;
   readonly folders: Folders;
   readonly log: Log;
+  readonly reads: ReadWatcher;
+  readonly readReporter: ReturnType<typeof createReadReporter>;
 };
 type Sidecar = Setup & ReturnType<typeof startStateMachine>;
 
@@ -141,7 +154,7 @@ function openVolumes(options: Setup['options'], log: Log): Folders {
 
 /** The driver is the event loop of the state machine, and the runner does its I/O. */
 function startStateMachine(
-  { options, folders, log }: Setup,
+  { options, folders, log, reads }: Setup,
   send: (frame: Want | Ack | Reloading) => boolean,
 ) {
   const context: PodContext = {
@@ -160,6 +173,7 @@ function startStateMachine(
   const runner = createEffectRunner({
     folders,
     context,
+    reads,
     send,
     ended: (ticket, result) => driver.post({ kind: 'done', ticket, result }),
   });
@@ -169,6 +183,7 @@ function startStateMachine(
     log('warn', message),
   );
   deleteReplacedFiles(folders);
+  reads.resume(journal);
   // Tests use a failpoint to kill the sidecar at a chosen step. The release build sets this
   // variable to ''.
   const buildDriver = process.env['FLEETRELOAD_FAILPOINT']
@@ -195,7 +210,7 @@ function connectToOperator(
   probeRepeater: ReturnType<typeof createProbeRepeater>,
   onSeen: (frame: Seen) => void,
 ): OperatorStream {
-  const { options, log, driver, runner, context } = sidecar;
+  const { options, log, driver, runner, context, reads, readReporter } = sidecar;
   const fileListReceiver = createFileListReceiver(
     () => driver.state().journal,
     ({ epoch }) => stream.send({ type: 'want', epoch, files: 'list' }),
@@ -204,7 +219,8 @@ function connectToOperator(
     if (frame === null) return;
     // The journal stores assignments. It must not store file contents, which may come from a
     // Secret.
-    const { enclosed = {}, probes: _probes, ...assign } = frame;
+    const { enclosed = {}, probes: _probes, watchReadsMs: _watchReadsMs, ...assign } = frame;
+    readReporter.assigned(frame);
     probeRepeater.assigned(frame);
     runner.enclose(enclosed);
     driver.post({ kind: 'assign', assign });
@@ -223,8 +239,12 @@ function connectToOperator(
       case 'question':
         return void answerGateQuestion(frame, context).then((answer) => stream.send(answer));
       case 'run':
-        return void runGate(frame, { ...context, quote }).then((answer) => stream.send(answer));
+        return void reads
+          .during('doubtful', () => runGate(frame, { ...context, quote }))
+          .then((answer) => stream.send(answer));
       case 'check':
+        // The operator sends a check when the pod is Ready.
+        reads.endStart(frame.startLeftMs ?? frame.graceMs);
         return void checker.start(frame);
       case 'seen':
         return onSeen(frame);
@@ -248,6 +268,7 @@ function connectToOperator(
       fileListReceiver.isWaiting() ? onAssign(fileListReceiver.take(piece)) : runner.take(piece),
     onLost: () => {
       checker.stop();
+      readReporter.stop();
       fileListReceiver.drop();
       driver.post({ kind: 'linkLost' });
     },
@@ -257,13 +278,14 @@ function connectToOperator(
   return stream;
 }
 
-function currentHello({ driver, options }: Sidecar) {
-  return buildHello(driver.state().journal, monotonic(), readStoredCaDigest(options.state));
+function currentHello({ driver, options, readReporter }: Sidecar) {
+  const hello = buildHello(driver.state().journal, monotonic(), readStoredCaDigest(options.state));
+  return { ...hello, ...readReporter.forHello() };
 }
 
 /** Copies edits of the live sources while the operator is out of reach: see follow-live.ts. */
 function followLiveSources(
-  { options, folders, driver, log }: Sidecar,
+  { options, folders, driver, log, reads }: Sidecar,
   root: string,
   stream: OperatorStream,
 ) {
@@ -272,7 +294,7 @@ function followLiveSources(
     const inPlace = filesInPlace(journal);
     if (inPlace === null || journal.try !== null) return false;
     deleteReplacedFiles(folders);
-    const onDisk = copyEdits(folders, root, edits, inPlace, new Date());
+    const onDisk = copyEdits(folders, root, edits, inPlace, new Date(), reads.swap);
     if (onDisk === null) return true;
     driver.post({ kind: 'copiedLive', onDisk });
     log('warn', 'copied an edit of the live sources: the operator is out of reach');
@@ -306,10 +328,18 @@ function followLiveSources(
 }
 
 /** Answers the startup probe on a Unix socket, and on the health port if there is one. */
-function serveProbes({ options, folders, driver, log }: Sidecar, explainWait: () => string): void {
+function serveProbes(
+  { options, folders, driver, log, reads, readReporter }: Sidecar,
+  explainWait: () => string,
+): void {
   const checkStartup = () => {
-    if (!driver.state().journal.booted && mayStart(driver.state().journal))
+    const { journal } = driver.state();
+    const inPlace = filesInPlace(journal);
+    if (!journal.booted && mayStart(journal) && inPlace !== null) {
+      reads.begin(inPlace);
+      readReporter.flush();
       driver.post({ kind: 'started' });
+    }
     const { booted, good: lastGood } = driver.state().journal;
     return { ready: booted && lastGood !== null, message: explainWait() };
   };
@@ -350,10 +380,12 @@ async function answerGateQuestion(
  * `kubectl reload get` reads these lines. An ack is the result of an assignment. The app's words
  * stay out, because only the operator knows whether the pod has other Secrets than the policy's.
  */
-function logAck({ revision, attempt, outcome, tookMs }: Ack, log: Log): void {
-  if (outcome.kind === 'applied')
-    log('info', 'applied', { event: 'Applied', revision, attempt, proof: outcome.proof, tookMs });
-  else
+function logAck({ revision, attempt, outcome, tookMs }: Ack, reads: ReadWatcher, log: Log): void {
+  if (outcome.kind === 'applied') {
+    const isUnread = reads.report()?.files.some(({ state }) => state === 'Unread');
+    const proof = isUnread && outcome.proof === 'Confirmed' ? 'Delivered' : outcome.proof;
+    log('info', 'applied', { event: 'Applied', revision, attempt, proof, tookMs });
+  } else
     log('warn', 'refused', {
       event: 'Refused',
       revision,

@@ -20,7 +20,7 @@ const LAYERS = [
   ),
   ...subfolders('operator', 'link gates webhook observe report act runtime'),
   'operator',
-  ...subfolders('sidecar', 'log state files handles decide link runtime'),
+  ...subfolders('sidecar', 'log state files reads handles decide link runtime'),
   'sidecar',
   'external',
   ...subfolders(

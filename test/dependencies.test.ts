@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { buildBundle, bundledFiles, PROGRAMS } from '../hack/images/programs.ts';
+import { buildBundle, imageFiles, PROGRAMS } from '../hack/images/programs.ts';
 import { bundlePlugin } from '../hack/release/packages.ts';
 import { listShippedPackages } from '../hack/release/shipped.ts';
 
@@ -30,7 +30,9 @@ test('the dependencies of external/ are in its own bundles, and not in those of 
 });
 
 test('no development package enters a bundle', async () => {
-  const images = await Promise.all(Object.values(PROGRAMS).map(bundledFiles));
+  const images = await Promise.all(
+    Object.values(PROGRAMS).map((it) => imageFiles(it, process.arch)),
+  );
   const bundled = [...images.flat(), await bundlePlugin()].flatMap(({ packages }) => packages);
   const shipped = new Set(listShippedPackages().values());
   assert.deepEqual([...new Set(bundled).difference(shipped)], []);

@@ -38,6 +38,7 @@ import { configIn, type PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { describeError, suggestName } from '../terminal/outcome.ts';
 import { type Cluster, type ContextCluster, listAll, withLeanMetadata } from './cluster.ts';
 import { requireNamespace } from './operators.ts';
+import { describeUnread } from './reads.ts';
 import { findWorkload, formatWorkload, parseWorkload, requireAtMostOne } from './workloads.ts';
 
 /**
@@ -312,6 +313,8 @@ export function warnOfUnconfirmed(policy: ReloadPolicy): readonly string[] {
  * checked, or if no pod is unconfirmed.
  */
 export function describeUnproved(policy: ReloadPolicy): string | null {
+  const unread = describeUnread(policy);
+  if (unread !== null) return unread;
   const told = policy.status?.pods?.told ?? 0;
   if (confirmsEdits(policy.spec.handle) || told === 0) return null;
   return `${told} told, 0 proved: ${adviseVerify(policy)}`;

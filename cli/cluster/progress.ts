@@ -127,7 +127,7 @@ function isUndisturbedInLastBake(status: NonNullable<ReloadPolicy['status']>): b
   // `total` includes replaced pods that still serve.
   const doAllServe = pods.applied >= pods.total && pods.ready >= pods.total && !pods.failing;
   const isUndisturbed =
-    reasons.every((it) => traitsOf(it)?.kind === 'bake') &&
+    reasons.every((it) => traitsOf(it)?.kind === 'bake' && it.reason !== 'AwaitingReads') &&
     gates.every(({ verdict }) => ['Pass', 'NotJudged', 'Wait'].includes(verdict));
   return isInLastBake && hasPassedWave && doAllServe && isUndisturbed;
 }

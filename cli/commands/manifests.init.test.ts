@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
 import { ReloadClassSpec, ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
+import type { SourceKey } from '../../lib/model/file-names.ts';
 import { BINDING_CLASS_LABEL, CLASS_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import type { RawWorkload } from '../../lib/workloads/workloads.ts';
 import { NO_SURROUNDINGS, readSurroundings } from '../preview/label.ts';
@@ -20,6 +21,7 @@ function propose(
   image: string,
   container: object = {},
   securityContext: object = { runAsUser: 101 },
+  startOnly: readonly SourceKey[] = [],
 ) {
   const app = {
     name: 'app',
@@ -38,6 +40,8 @@ function propose(
     'Deployment',
     { metadata: { name: 'web' }, spec: { template: pod } } as unknown as RawWorkload,
     NO_SURROUNDINGS,
+    undefined,
+    startOnly,
   );
   return { spec: (parse(stdout) as { readonly spec: Spec }).spec, stdout, stderr: stderr.join() };
 }
@@ -65,6 +69,24 @@ test('an unknown image gets its sources and a handle to fill in, as comments', (
 
 test('an app that mounts no config gets no handle to fill in', () =>
   assert.doesNotMatch(propose('shop/app:1', { volumeMounts: [] }).stdout, /#/));
+
+for (const [container, how] of [
+  [{ volumeMounts: [{ name: 'config', mountPath: '/etc/nginx/templates' }] }, 'its image'],
+  [
+    { command: ['sh', '-c', 'envsubst </etc/nginx/conf.d/a.template >/tmp/a.conf; exec nginx'] },
+    'its command',
+  ],
+] as const)
+  test(`nginx gets no reload for a template that ${how} renders`, () =>
+    assert.equal(propose('nginx:1', container).spec.handle, undefined));
+
+test('a key that the app is known to read only at its start goes into restartOn', () => {
+  const startOnly = [{ kind: 'ConfigMap', name: 'web', key: 'main.conf' }] as const;
+  const known = propose('nginx:1', {}, undefined, startOnly);
+  assert.deepEqual(known.spec.handle?.['restartOn'], { keys: ['main.conf'] });
+  assert.match(known.stderr, /reads main\.conf only at its start/);
+  assert.match(propose('shop/app:1', {}, undefined, startOnly).stdout, /restartOn:\s+# +keys:/);
+});
 
 const CAREFUL = { annotations: { [CLASS_ANNOTATION]: 'careful' } };
 

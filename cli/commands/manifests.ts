@@ -4,9 +4,15 @@ import { InvalidArgumentError, Option } from 'commander';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { DeliveryFields } from '../../lib/delivery/delivery-fields.ts';
 import { HARMS } from '../../lib/model/delivery.ts';
+import { type SourceKey, sayKeys } from '../../lib/model/file-names.ts';
 import { DELIVERY_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import type { PodSpec } from '../../lib/workloads/pod-spec.ts';
+import { selects } from '../../lib/workloads/selector.ts';
+import { workloadId } from '../../lib/workloads/workload-id.ts';
 import type { RawWorkload, WorkloadKind } from '../../lib/workloads/workloads.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import { listPolicies } from '../cluster/objects.ts';
+import { listStartOnly } from '../cluster/reads.ts';
 import { findWorkload, parseWorkload } from '../cluster/workloads.ts';
 import {
   type FileOptions,
@@ -91,9 +97,32 @@ export const init = filesOrClusterCommand<InitOptions>(
       return refused(`there is no ${names.join(' or ')} in the namespace ${namespace}`);
     }
     const surroundings = await readSurroundings(cluster, namespace);
-    return proposePolicy(workload.kind, workload, surroundings, options.httpGate);
+    const startOnly = await readStartOnly(cluster, workload.kind, workload);
+    return proposePolicy(workload.kind, workload, surroundings, options.httpGate, startOnly);
   },
 );
+
+/** The sidecars of the workload's present policy may know keys that a reload does not read. */
+async function readStartOnly(
+  cluster: Cluster,
+  kind: WorkloadKind,
+  { metadata, spec }: RawWorkload,
+): Promise<readonly SourceKey[]> {
+  const pods = {
+    labels: spec?.template?.metadata?.labels ?? {},
+    owner: workloadId(kind, metadata.name),
+  };
+  const policies = await listPolicies(cluster).catch(() => []);
+  return policies.filter((it) => selects(it.spec.targets, pods)).flatMap(listStartOnly);
+}
+
+/** Adds the keys to `restartOn`, if the handle reloads. */
+function withRestartKeys(fields: DeliveryFields, files: readonly SourceKey[]): DeliveryFields {
+  const handle: { readonly restartOn?: object } | undefined = fields.handle;
+  if (handle === undefined || 'restart' in handle || files.length === 0) return fields;
+  const keys = [...new Set(files.map(({ key }) => key))].toSorted();
+  return { ...fields, handle: { ...handle, restartOn: { ...handle.restartOn, keys } } };
+}
 
 function parseHttpGate(text: string): HttpGate {
   const [, digits, path] = /^(\d+)(\/[!-~]*)$/.exec(text) ?? [];
@@ -118,6 +147,7 @@ export function proposePolicy(
   raw: RawWorkload,
   surroundings: Surroundings,
   httpGate?: HttpGate,
+  startOnly: readonly SourceKey[] = [],
 ): Outcome {
   const { bindingClass } = surroundings;
   if (httpGate && bindingClass)
@@ -128,17 +158,25 @@ export function proposePolicy(
   const byLabel = previewLabel(kind, raw, surroundings);
   // The policy's list of HTTP gates takes the place of its class's list.
   const http = [...(byLabel.policy?.spec.gates.http ?? []), { name: 'requests', ...httpGate }];
+  // Only the user may ask for restarts that could do harm.
+  const restartKeys = byLabel.deliveries.harm === null ? startOnly : [];
+  const startNotes =
+    startOnly.length === 0
+      ? []
+      : [
+          `the app reads ${sayKeys(startOnly)} only at its start. A policy that reloads needs such keys in handle.restartOn.keys`,
+        ];
   const print = (fields: DeliveryFields, ...notes: readonly string[]): Outcome => {
     const metadata = { name: name.slice(0, MAX_NAME_LENGTH).replace(/[-.]+$/, ''), namespace };
     const spec = {
       targets: { workload: { kind, name } },
       className: byLabel.className,
-      ...fields,
+      ...withRestartKeys(fields, restartKeys),
       ...(httpGate && { gates: { ...fields.gates, http } }),
     };
     return {
       ...done(printYaml({ apiVersion: API_VERSION, kind: 'ReloadPolicy', metadata, spec })),
-      stderr: notes,
+      stderr: [...notes, ...startNotes],
     };
   };
 
@@ -154,7 +192,8 @@ export function proposePolicy(
       ...advice,
     );
 
-  const blanks = httpGate || sidecarRefusal !== null ? '' : printBlanks(kind, raw, surroundings);
+  const blanks =
+    httpGate || sidecarRefusal !== null ? '' : printBlanks(kind, raw, surroundings, restartKeys);
   const printWithoutHandle = (...notes: readonly string[]): Outcome => {
     const outcome = print({}, ...notes);
     return blanks === ''
@@ -183,12 +222,17 @@ const BLANKS_HELP = [
  * The sources and a handle for an unknown program. They are comments, so that the policy is safe to
  * apply as it is. Empty if the pods mount no config that a sidecar could deliver.
  */
-function printBlanks(kind: WorkloadKind, raw: RawWorkload, surroundings: Surroundings): string {
+function printBlanks(
+  kind: WorkloadKind,
+  raw: RawWorkload,
+  surroundings: Surroundings,
+  restartKeys: readonly SourceKey[],
+): string {
   const command = proposeBlanks(raw.spec?.template?.spec as PodSpec);
   if (command === null) return '';
   const { fields, sidecarRefusal } = previewLabel(kind, raw, surroundings, command);
   if (fields.handle === undefined || sidecarRefusal !== null) return '';
-  const lines = printYaml(fields).trimEnd().split('\n');
+  const lines = printYaml(withRestartKeys(fields, restartKeys)).trimEnd().split('\n');
   return [...BLANKS_HELP.map((it) => `  # ${it}\n`), ...lines.map((it) => `#  ${it}\n`)].join('');
 }
 

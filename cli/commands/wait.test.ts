@@ -193,6 +193,29 @@ for (const [policy, flags, exitCode, when] of [
     assert.match(outcome.stderr.join(), /4 told, 0 proved/);
   });
 
+for (const [policy, when] of [
+  [
+    aPolicy(DONE.status ?? {}, 'web', {
+      handle: { signal: { process: 'nginx' }, verify: { workers: 'Renewed' } },
+    }),
+    'verify has passed',
+  ],
+  [generatedWith('Watch', 'ProgramWatches'), 'the program is known to watch its files'],
+] as const)
+  test(`wait names an unread file, and ends with 3 although ${when}`, async () => {
+    const file = { kind: 'ConfigMap', name: 'web-config', key: 'main.conf' };
+    const reads = {
+      changed: [{ ...file, read: 0, unread: 4, unknown: 0 }],
+      startOnly: [],
+      unwatched: 0,
+    };
+    const unread = { ...policy, status: { ...policy.status, reads } };
+    const get = async (path: string) => (path.includes('/reloadpolicies/') ? unread : null);
+    const outcome = await waitWithClient({ get }, 'web');
+    assert.equal(outcome?.exitCode, 3);
+    assert.match(outcome.stderr.join(), /has not read the new main\.conf/);
+  });
+
 function passedWith(finding: 'MoreErrors' | 'HigherLatency', policy = DONE, kind = 'ConfigMap') {
   const waves = [{ upTo: '1', pods: 1, openTime: '2026-11-02T10:42:00Z', finding }];
   const observedSources = [{ kind, name: 'web', resourceVersion: '1' }];

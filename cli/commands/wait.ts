@@ -20,6 +20,7 @@ import {
   type Progress,
   readSourceVersions,
 } from '../cluster/progress.ts';
+import { describeUnread } from '../cluster/reads.ts';
 import { judgeRelease, type WorkloadProgress } from '../cluster/release.ts';
 import { renderFailure } from '../show/failure.ts';
 import { createProgressView, type ProgressView } from '../show/wait-progress.ts';
@@ -289,7 +290,7 @@ function adviseGet({ metadata: { name, namespace } }: ReloadPolicy): string {
  * program that rereads these files, and not if an annotation or the harm of a restart chose Watch.
  */
 function hasKnownReloads(policy: ReloadPolicy | null): boolean {
-  if (policy === null || !isGenerated(policy)) return false;
+  if (policy === null || !isGenerated(policy) || describeUnread(policy) !== null) return false;
   return (policy.status?.deliveries ?? []).every(
     ({ delivery, reason }) =>
       delivery !== 'Watch' || reason === 'ProgramWatches' || reason === 'ReloaderContainer',

@@ -16,6 +16,7 @@ import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { workloadId } from '../../lib/workloads/workload-id.ts';
 import { type Cluster, isAllowed, listAll } from '../cluster/cluster.ts';
 import { listPolicies, warnOfUnconfirmed } from '../cluster/objects.ts';
+import { warnOfReads } from '../cluster/reads.ts';
 import { warnOfProcessOne } from '../manifests/process-one.ts';
 import {
   type AnnotatedObject,
@@ -129,7 +130,11 @@ export function checkPolicy(policy: ReloadPolicy): Finding {
   )
     return failed(title, unprotected.message);
   if (phase === 'Degraded') return failed(title, `it is Degraded, ${message}: ${adviseGet(name)}`);
-  const doubts = [...listDoubts(policy, unprotected), ...warnOfUnconfirmed(policy)];
+  const doubts = [
+    ...listDoubts(policy, unprotected),
+    ...warnOfUnconfirmed(policy),
+    ...warnOfReads(policy),
+  ];
   return doubts.length === 0 ? passed(`${title} is ${phase}`) : undecided(title, doubts.join('; '));
 }
 

@@ -14,6 +14,7 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { describeWarnings } from '../cluster/objects.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
+import { describeChangedFile } from '../cluster/reads.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { findFleetPlace, isAlarming } from './change-progress.ts';
 import { withEditor } from './history.ts';
@@ -57,12 +58,21 @@ export function buildPolicyTree({ policy, reload, pods: podsOrProblem }: PolicyS
         : []),
       ...fleetBranches(policy),
       ...describeWarnings(policy).map((warning) => ({ line: [['yellow', warning]] }) as const),
+      ...readBranches(status),
       ...(rollout ? [rollout] : []),
       ...(podsOrProblem instanceof Problem
         ? [{ line: ['pods are not known'], message: podsOrProblem.message }]
         : podList),
     ],
   };
+}
+
+function readBranches({ reads }: ReloadPolicyStatus): readonly Branch[] {
+  const branches = (reads?.changed ?? []).map((file): Branch => {
+    const text = describeChangedFile(file);
+    return { line: [file.unread > 0 ? ['yellow', text] : text] };
+  });
+  return branches.length === 0 ? [] : [{ line: ['changed files'], branches }];
 }
 
 function fleetBranches(policy: ReloadPolicy): readonly Branch[] {

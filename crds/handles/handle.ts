@@ -179,7 +179,7 @@ export const Handle = ruled(
     timeout: durationField('timeout', { from: '1s', upTo: '10m' })
       .default('20s')
       .describe(
-        'The time limit for each attempt on a pod, including the check, the reload and verification. The app may be unready for this long. A Ready pod gets at least 5m to answer the request of the handle http. Without verify, the first wave also waits this long for the app to load its files. A duration from 1s to 10m.',
+        'The time limit for each attempt on a pod, including the check, the reload and verification. The app may be unready for this long. A Ready pod gets at least 5m to answer the request of the handle http. Without verify, the first wave also waits this long for the app to load its files, unless the sidecar has seen the app read them. A duration from 1s to 10m.',
       ),
     retries: z
       .int()

@@ -83,6 +83,9 @@ async function measureRound(program: string): Promise<Round> {
     app = spawn(process.execPath, appArguments, { stdio: ['ignore', 'pipe', 'inherit'] });
     const [port] = (await once(app.stdout, 'data')) as [Buffer];
     const handle = httpHandle(Number(port.toString()));
+    // The operator says that the pod is Ready, which ends the watch over the app's start.
+    pod.operator.send({ type: 'check', digest: 'ready', handle, containerId: null, graceMs: 0 });
+    await pod.operator.next('checked');
     const startMb = privateMb(pid);
     const before = threadsCpuMs(pid);
     for (let n = 1; n <= RELOADS; n++) await reload(pod, n, handle);

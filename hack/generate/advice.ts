@@ -137,6 +137,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'A reloaded pod stays Ready until its probe has failed `failureThreshold` times. Wait, or run `kubectl reload promote POLICY`. A shorter `periodSeconds` shortens the wait.',
   AwaitingReadinessGate:
     'The controller of a readiness gate, such as a load balancer, may need that long to notice a bad edit. Only the first wave waits for it. Wait, or run `kubectl reload promote POLICY`.',
+  AwaitingReads:
+    'The app read these files at its start, and has not read their new content. An app that polls needs only time. Otherwise the edit goes on after the bake, and the status says [`Unread`](#unread).',
   AwaitingReloadAndProbes:
     'Without `handle.verify`, the app may serve its old config until `handle.timeout`. Wait, or run `kubectl reload promote POLICY`. To shorten the wait, set `handle.verify`.',
   Watching:
@@ -254,6 +256,8 @@ export const ADVICE_ON_PODS: Readonly<
     'The kubelet delivers edits to these pods. Restart them when it is safe, so that they get the sidecar.',
   Delivered:
     'The pods have the new files. If the app does not reread them, restart it when that is safe.',
+  Unread:
+    'The pods run the old content of these files, and nothing has tested the new content. Restart one pod first. To have such edits replace pods, list the keys in `handle.restartOn.keys`, or annotate a workload without a written policy with `fleetreload.dev/delivery=Restart`.',
   WebhookDown:
     'No pod of the webhook is Ready. Follow [FleetReloadWebhookUnreachable](../operations/troubleshooting.md#fleetreloadwebhookunreachable).',
   PinLeftOver:

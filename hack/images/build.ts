@@ -11,7 +11,7 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { archive, type Base, untar } from './archive.ts';
-import { bundledFiles, imageOf, PROGRAMS } from './programs.ts';
+import { imageFiles, imageOf, PROGRAMS } from './programs.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const base = await readBase(
@@ -32,7 +32,7 @@ async function writeImage(
 ): Promise<void> {
   const image = imageOf(
     PROGRAMS[name],
-    await bundledFiles(PROGRAMS[name]),
+    await imageFiles(PROGRAMS[name], base.architecture),
     `${repository}:${tag}`,
     base,
   );

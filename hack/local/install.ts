@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { stop as stopEsbuild } from 'esbuild';
 import { type Document, parseAllDocuments, type YAMLMap, type YAMLSeq } from 'yaml';
 import { applyText, kubectl } from '../demo/kubectl.ts';
-import { bundledFiles, PROGRAMS, processOf } from '../images/programs.ts';
+import { imageFiles, PROGRAMS, processOf } from '../images/programs.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { hostPort } from './host-port.ts';
 import { type LocalPod, startNode } from './node.ts';
@@ -19,7 +19,8 @@ export async function writePrograms(workspace: Workspace): Promise<void> {
     'app/app.cjs': 'hack/local/app.ts',
     'app/pod-network.cjs': 'hack/local/pod-network.ts',
   };
-  for (const { path, bytes } of await bundledFiles({ files })) workspace.write(path, bytes);
+  for (const { path, bytes } of await imageFiles({ files, needsKoffi: true }, process.arch))
+    workspace.write(path, bytes);
   // Its process would keep hundreds of megabytes.
   await stopEsbuild();
 }

@@ -11,7 +11,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { archiveOfAll, type Base, digestOf, tar } from '../images/archive.ts';
-import { bundledFiles, imageOf, PROGRAMS } from '../images/programs.ts';
+import { imageFiles, imageOf, PROGRAMS } from '../images/programs.ts';
 import { bundlePlugin, COMPLETE, krewManifest, packagedChart, plainManifests } from './packages.ts';
 import { type Component, fetchedComponent, notesOf, provenance, sbom } from './sbom.ts';
 import { listShippedPackages } from './shipped.ts';
@@ -79,14 +79,21 @@ async function writeImages(): Promise<{ readonly operator: string; readonly side
   const bases = ['amd64', 'arm64'].map((architecture) => buildBase(architecture, nodeVersion));
   const fetched = bases.flatMap((base) => base.fetched);
   const writeImage = async (name: keyof typeof PROGRAMS) => {
-    const files = await bundledFiles(PROGRAMS[name]);
+    const variants = await Promise.all(
+      bases.map(async (it) => ({
+        ...it,
+        files: await imageFiles(PROGRAMS[name], it.base.architecture),
+      })),
+    );
     // The name needs a registry. After an import, containerd would look for a bare name under
     // docker.io, and start no container from the image.
     const ref = `${process.env['REGISTRY'] || 'localhost'}/fleet-reload-${name}:${version}`;
     const builtImage = await archiveOfAll(
-      bases.map(({ base, bytes }) => [imageOf(PROGRAMS[name], files, ref, base), bytes]),
+      variants.map(({ base, bytes, files }) => [imageOf(PROGRAMS[name], files, ref, base), bytes]),
     );
-    const bundled = lookUpNpmComponents(files.flatMap((file) => file.packages));
+    const bundled = lookUpNpmComponents(
+      variants.flatMap(({ files }) => files.flatMap((file) => file.packages)),
+    );
     writeArtifact(
       `fleet-reload-${name}-${version}.oci.tar`,
       builtImage.bytes,

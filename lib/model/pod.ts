@@ -247,6 +247,28 @@ export type Running = {
   readonly isConfirmedEarly?: true;
   /** The sidecar has seen the pod's readiness probes pass since the reload. */
   readonly isServing?: true;
+  /**
+   * When the app had read all files that its last reload changed. Absent if another container may
+   * have been the reader.
+   */
+  readonly readAt?: Millis;
+  /** Absent if the sidecar has reported nothing. */
+  readonly reads?: AppReads;
+};
+
+/** What the sidecar has seen the app read. A file is named like `configmaps/web/app.conf`. */
+export type AppReads = {
+  /** The files that the last reload changed, and earlier ones that the app had not read. */
+  readonly files: readonly {
+    readonly file: string;
+    /** `Unread`: the app read the file at its start, and is known not to have read it since. */
+    readonly state: 'Read' | 'Unread' | 'Unknown';
+    readonly isEarlier?: true | undefined;
+  }[];
+  /** The files that the app read at its start, and not after a reload. */
+  readonly startOnly: readonly string[];
+  /** The sidecar has no inotify. */
+  readonly isBlind?: true | undefined;
 };
 
 /** The assignment that the pod has not answered yet. */

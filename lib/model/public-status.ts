@@ -36,6 +36,7 @@ const PUBLIC_REASON_OF_FINDING = {
   WebhookBlocked: 'WebhookBlocked',
   WebhookDown: 'Blocked',
   Delivered: 'AwaitingNextStart',
+  Unread: 'AwaitingNextStart',
 } satisfies Record<string, PublicReason>;
 
 type FindingReason = keyof typeof PUBLIC_REASON_OF_FINDING;

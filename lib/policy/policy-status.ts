@@ -26,6 +26,7 @@ import type {
 import type { ObservedSource } from '../sources/read.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 import { cut, shortenDigests } from '../text/cut.ts';
+import { countReads } from './count-reads.ts';
 import { toStatusProse } from './prose.ts';
 
 const VERDICTS = {
@@ -97,6 +98,7 @@ export function buildStatus(
     ...(facts.sourceRevision !== undefined && { sourceRevision: facts.sourceRevision }),
     revisions: facts.revisions.map(revisionInStatus),
     pods: countPods(facts),
+    ...countReads(facts.pods, progress.candidate ?? progress.stable),
     observedSources: [...facts.observed],
     ...(deliveries.length > 0 && {
       deliveries: deliveries.map(({ source, ...choice }) => ({

@@ -8,6 +8,7 @@
 
 import { createHash } from 'node:crypto';
 import type { Access, LoginFault, SourcePath } from '../../crds/access.ts';
+import type { Reads, ReadsFrame } from './reads.ts';
 
 export type { Access, MountedKey, SourcePath } from '../../crds/access.ts';
 
@@ -115,7 +116,10 @@ export type Assign = {
   readonly handle: Handle;
   /** The timeout for firing the handle and verifying, together. */
   readonly timeoutMs: number;
-  /** A longer limit for the answer to a reload request. The sidecar sends `Reloading` meanwhile. */
+  /**
+   * A longer limit for the answer to a reload request, and for an app that has yet to poll its
+   * files. The sidecar sends `Reloading` meanwhile.
+   */
   readonly openRequestMs?: number | undefined;
   /**
    * The ID of the container to signal, without `containerd://`. Null if it does not run, or the
@@ -139,6 +143,8 @@ export type Assign = {
   readonly isGoingBack?: true | undefined;
   /** The pod's readiness probes, if the operator wants a `Serving`. They are not journalled. */
   readonly probes?: readonly ProbeRequest[] | undefined;
+  /** How long to wait for the app to read the changed files. It is not journalled. */
+  readonly watchReadsMs?: number | undefined;
 };
 
 /**
@@ -171,7 +177,7 @@ type NetworkProbe = { readonly port: number; readonly timeoutMs: number } & (
 /** May follow an ack that came before the reload ended: all `Assign.probes` have passed since. */
 export type Serving = { readonly type: 'serving'; readonly content: string };
 
-/** Repeated while the app has not answered the reload request. Only with `Assign.openRequestMs`. */
+/** Repeated while the app has not answered or read its files. Only with `Assign.openRequestMs`. */
 export type Reloading = Try & { readonly type: 'reloading' };
 
 /** A sidecar refuses with this message if it does not know the handle. */
@@ -335,6 +341,8 @@ export type Hello = {
    * that one again.
    */
   readonly trusts: string | null;
+  /** Absent before the app may have started, and from the first sidecars. */
+  readonly reads?: Reads | undefined;
 };
 
 /**
@@ -388,6 +396,8 @@ export type Check = Pick<Assign, 'handle' | 'containerId'> & {
   readonly digest: string;
   /** The app may still be starting, so a fault is not reported before this time has passed. */
   readonly graceMs: number;
+  /** The time that is left of the app's start. It is negative if the start has ended. */
+  readonly startLeftMs?: number | undefined;
 };
 
 /** Answers a `Check`. After a fault, another answer follows when the fault changes or ends. */
@@ -433,7 +443,15 @@ export function mergeSeen(
   return [...kept, ...newer].slice(-MAX_SEEN_CONTENTS);
 }
 
-export type FromSidecar = Hello | Want | Ack | Reloading | Serving | GateAnswer | Checked;
+export type FromSidecar =
+  | Hello
+  | Want
+  | Ack
+  | Reloading
+  | Serving
+  | ReadsFrame
+  | GateAnswer
+  | Checked;
 export type FromOperator = Assign | TrustCa | GateQuestion | GateCommand | Check | Seen;
 
 /** Sorts files by source and key. Both sides use this order for the indexes in a `Want`. */

@@ -11,9 +11,11 @@ import {
   boundVariables,
   isCommandMount,
   isSidecar,
+  isSidecarContainer,
   LEFT_OUT_ANNOTATION,
   LIVE_SECRET_ANNOTATION,
   MAX_COMMANDS,
+  MAX_CONTAINERS,
   MAX_NAME_LENGTH,
   MAX_REASON_LENGTH,
   MAX_SIDECARS,
@@ -56,6 +58,11 @@ export type PodConfig = FromAnnotations & {
   readonly keysRead?: readonly string[];
   /** Which of several containers reads the files of our sidecar. */
   readonly configReader?: string;
+  /**
+   * The running containers that mount the files of each sidecar, by the sidecar's name. Absent if
+   * that is the pod's only container.
+   */
+  readonly fileReaders?: Readonly<Record<string, readonly string[]>>;
   /** The digests of the commands that the pod's sidecars can ask for: see `digestCommand`. */
   readonly commands?: readonly string[];
   /** The size of the volumes that each injected sidecar fills, by the name of its container. */
@@ -111,6 +118,7 @@ export function readPodConfig(
     ...readKeys(metadata, spec, before),
     ...readCommands(spec),
     ...(hasSidecar && readVolumeSizes(spec)),
+    ...(hasSidecar && readFileReaders(spec)),
     ...(configReader !== undefined && { configReader }),
     ...withoutEmptyAdditions(addedSources, addedContainers),
     ...(refersTo.length > 0 && { refersTo }),
@@ -198,6 +206,23 @@ function readVolumeSizes({
     return mib === undefined ? [] : [[name, Number(mib)] as const];
   });
   return sizes.length === 0 ? {} : { volumeMib: Object.fromEntries(sizes) };
+}
+
+function readFileReaders({
+  initContainers = [],
+  containers = [],
+}: Partial<PodSpec>): Pick<PodConfig, 'fileReaders'> {
+  const running = [...initContainers.filter((it) => it.restartPolicy === 'Always'), ...containers];
+  const apps = running.filter((it) => !isSidecarContainer(it)).slice(0, MAX_CONTAINERS);
+  const sidecars = running.filter(isSidecarContainer).slice(0, MAX_SIDECARS);
+  const readers = sidecars.map(({ name, volumeMounts = [] }) => {
+    const filled = volumeMounts.filter(({ mountPath }) => mountPath.startsWith(VOLUMES_FOLDER));
+    const volumes = new Set(filled.map((it) => it.name));
+    const mounting = apps.filter((app) => app.volumeMounts?.some((it) => volumes.has(it.name)));
+    return [name, mounting.map((it) => it.name)] as const;
+  });
+  const isOnlyContainer = apps.length === 1 && readers.every(([, names]) => names.length === 1);
+  return isOnlyContainer ? {} : { fileReaders: Object.fromEntries(readers) };
 }
 
 function readAdditions(metadata: Metadata, spec: Partial<PodSpec>, refersTo: readonly string[]) {

@@ -5,6 +5,7 @@ import type { Command } from '../../crds/handles/handle-kind.ts';
 import { listCommands } from '../../crds/reload-policy.ts';
 import type { Millis, Uid } from '../../lib/model/situation.ts';
 import { type Check, digestHandle } from '../../lib/protocol/protocol.ts';
+import { MAX_READ_WATCH_MS } from '../../lib/protocol/reads.ts';
 import { listAppNames, type Pod } from '../../lib/workloads/pods.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { ActContext } from './act-context.ts';
@@ -27,9 +28,19 @@ export function checkHandles(
     const { containerId } = appOf(pod, container);
     const readyMs = Math.max(0, Math.round(situation.now - pod.readySince));
     const graceMs = pod.isUnprobed ? Math.max(0, UNPROBED_START_MS - readyMs) : 0;
+    const startedAt =
+      (pod.firstReadyAt ?? pod.readySince) + (pod.isUnprobed ? UNPROBED_START_MS : 0);
+    const startLeftMs = Math.max(
+      Math.min(Math.round(startedAt - situation.now), graceMs),
+      -MAX_READ_WATCH_MS,
+    );
     // The link keeps each check, so pods with equal ones share the object.
-    if (last?.containerId !== containerId || last.graceMs !== graceMs)
-      last = { type: 'check', digest, handle, containerId, graceMs };
+    if (
+      last?.containerId !== containerId ||
+      last.graceMs !== graceMs ||
+      last.startLeftMs !== startLeftMs
+    )
+      last = { type: 'check', digest, handle, containerId, graceMs, startLeftMs };
     link.check(address, last);
   }
 }

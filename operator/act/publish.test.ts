@@ -176,6 +176,7 @@ function observedWith(
   const spec = {
     sources: [{ configMap: { name: 'web' } }],
     handle: { timeout: '20s', signal: { signal: 'SIGHUP', process: 'nginx', container } },
+    waves: [{ upTo: '100%', bake: '30s' }],
   };
   const allPods = pods.map(({ uid, containers }) => ({
     uid,

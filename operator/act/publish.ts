@@ -19,6 +19,7 @@ import {
   type Verify,
   WITH_CHECK,
 } from '../../lib/protocol/protocol.ts';
+import { MAX_READ_WATCH_MS, MIN_READ_WATCH_MS } from '../../lib/protocol/reads.ts';
 import {
   enclosedOf,
   pathOfSource,
@@ -58,8 +59,7 @@ export async function publish(
   }
   const handleFor = createHandleChooser(spec, progress.stable);
   const container = targetContainer(spec.handle);
-  const timeoutMs = millis(spec.handle.timeout);
-  const mayAnswerLate = spec.handle.http !== undefined && timeoutMs < OPEN_REQUEST_MS;
+  const timeLimits = findTimeLimits(spec);
   const policySources = sourcesOf(spec.sources).map(pathOfSource);
   // A source that was removed from the policy is still part of the stable revision.
   const sourcesIn = (content: RevisionContent) => [
@@ -109,12 +109,24 @@ export async function publish(
         sources,
         files: content.files,
         enclosed,
-        timeoutMs,
-        ...(mayAnswerLate && { openRequestMs: OPEN_REQUEST_MS }),
+        ...timeLimits,
         ...app,
       };
     link.assign(address, last, content.bytes);
   }
+}
+
+function findTimeLimits({ handle, waves }: ReloadPolicySpec) {
+  const timeoutMs = millis(handle.timeout);
+  const mayPoll = handle.fileWatch !== undefined && handle.verify !== undefined;
+  const mayAnswerLate = (handle.http !== undefined || mayPoll) && timeoutMs < OPEN_REQUEST_MS;
+  // The first wave waits for a read for at most its bake.
+  const awaitsReadsMs = Math.max(millis(waves[0]?.bake ?? '0s'), timeoutMs, MIN_READ_WATCH_MS);
+  return {
+    timeoutMs,
+    watchReadsMs: Math.min(Math.ceil(awaitsReadsMs), MAX_READ_WATCH_MS),
+    ...(mayAnswerLate && { openRequestMs: OPEN_REQUEST_MS }),
+  };
 }
 
 type AppFields = Pick<

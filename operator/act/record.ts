@@ -353,8 +353,8 @@ function findCommandArguments(
 
 /** The fields whose changes are written at most once in COUNTS_INTERVAL_MS. */
 function throttledFields(status: ReloadPolicyStatus = {}) {
-  const { pods, failedPods, conditions, gates, memory } = status;
-  return [pods, failedPods, conditions, gates, memory?.progress?.['edits']];
+  const { pods, reads, failedPods, conditions, gates, memory } = status;
+  return [pods, reads, failedPods, conditions, gates, memory?.progress?.['edits']];
 }
 
 /**
@@ -362,7 +362,13 @@ function throttledFields(status: ReloadPolicyStatus = {}) {
  * and the time of the last progress.
  */
 function urgentFields(status: ReloadPolicyStatus | undefined) {
-  const { pods: _pods, failedPods: _failedPods, message: _message, ...uncounted } = status ?? {};
+  const {
+    pods: _pods,
+    reads: _reads,
+    failedPods: _failedPods,
+    message: _message,
+    ...uncounted
+  } = status ?? {};
   const {
     reasons = [],
     conditions = [],

@@ -29,6 +29,7 @@ const OTHER_VALUES: Required<Omit<Assign, 'type'>> = {
   handle: { kind: 'http', verify: null, path: '/größe' },
   timeoutMs: 2_000,
   openRequestMs: 9_000,
+  watchReadsMs: 120_000,
   containerId: 'ü"}',
   appRuns: false,
   isYetToBeReady: true,

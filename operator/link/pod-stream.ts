@@ -30,6 +30,7 @@ import {
   type Try,
   type Want,
 } from '../../lib/protocol/protocol.ts';
+import type { Reads } from '../../lib/protocol/reads.ts';
 import { type Counters, ENDINGS, type Ending } from './counters.ts';
 import type { EncodeAssignment } from './encode-assignments.ts';
 import { isSameTry } from './report.ts';
@@ -60,6 +61,7 @@ export type StreamEvents = {
   readonly ack: (ack: Ack) => void;
   readonly reloading: (reloading: Reloading) => void;
   readonly serving: (serving: Serving) => void;
+  readonly reads: (reads: Reads) => void;
   readonly checked: (checked: Checked) => void;
   /** Called once, when the stream has ended. */
   readonly left: () => void;
@@ -144,6 +146,8 @@ export function createSession(options: SessionOptions) {
         return options.reloading(frame);
       case 'serving':
         return options.serving(frame);
+      case 'reads':
+        return options.reads(frame);
       case 'checked':
         return options.checked(frame);
       case 'answer':

@@ -16,6 +16,7 @@ import {
   type Serving,
   type Try,
 } from '../../lib/protocol/protocol.ts';
+import type { FileRead, Reads } from '../../lib/protocol/reads.ts';
 
 /** What this leader knows of one pod. Every time is in ms since 1970, by the operator's clock. */
 export type Report = {
@@ -47,6 +48,16 @@ export type Report = {
         readonly obstacle?: Obstacle;
       })
     | null;
+  readonly reads?: ReportedReads;
+};
+
+/** {@link Reads}, with times in place of ages. */
+export type ReportedReads = Omit<Reads, 'files' | 'readAgoMs'> & {
+  readonly files: readonly (Omit<FileRead, 'agoMs' | 'firstAgoMs'> & {
+    readonly at: number;
+    readonly firstAt: number;
+  })[];
+  readonly readAt?: number;
 };
 
 export function isSameTry(a: Try, b: Try): boolean {
@@ -79,6 +90,7 @@ export function afterHello(before: Report | undefined, hello: Hello, now: number
       ...(refused.obstacle && { obstacle: refused.obstacle }),
       at: now - refused.agoMs,
     },
+    ...(hello.reads && { reads: withTimes(hello.reads, now) }),
   };
   const asked = before?.asked ?? null;
   const { trying } = hello;
@@ -172,6 +184,27 @@ export function afterServing(report: Report, { content }: Serving): Report {
   return { ...report, running: { ...running, isServing: true } };
 }
 
+export function afterReads(report: Report, reads: Reads, now: number): Report {
+  return { ...report, reads: withTimes(reads, now) };
+}
+
+function withTimes(
+  { content, files, readAgoMs, startOnly, isBlind }: Reads,
+  now: number,
+): ReportedReads {
+  return {
+    content,
+    files: files.map(({ agoMs, firstAgoMs, ...file }) => ({
+      ...file,
+      at: now - agoMs,
+      firstAt: now - firstAgoMs,
+    })),
+    ...(readAgoMs !== undefined && { readAt: now - readAgoMs }),
+    startOnly,
+    ...(isBlind && { isBlind }),
+  };
+}
+
 /** Records that the reload request is still open. A report after the limit is ignored. */
 export function afterReloading(report: Report, frame: Try, now: number): Report {
   const { asked } = report;
@@ -222,8 +255,13 @@ export function isNews(before: Report | undefined, after: Report): boolean {
     before.booted !== after.booted ||
     !isSameExceptJitter(before.running, after.running) ||
     !isSameExceptJitter(before.asked, after.asked) ||
-    !isSameExceptJitter(before.refused, after.refused)
+    !isSameExceptJitter(before.refused, after.refused) ||
+    withoutTimes(before.reads) !== withoutTimes(after.reads)
   );
+}
+
+function withoutTimes(reads: Report['reads']): string | undefined {
+  return JSON.stringify(reads, (_key, value) => (typeof value === 'number' ? 0 : value));
 }
 
 function isSameExceptJitter<T extends { readonly at: number }>(

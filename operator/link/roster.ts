@@ -21,6 +21,7 @@ import {
   type Seen,
   type Try,
 } from '../../lib/protocol/protocol.ts';
+import type { Reads } from '../../lib/protocol/reads.ts';
 import type { Counters, Ending } from './counters.ts';
 import { createSeenEpochs, type SeenEpochs } from './epochs.ts';
 import {
@@ -36,6 +37,7 @@ import {
   afterAssign,
   afterDisconnect,
   afterHello,
+  afterReads,
   afterReloading,
   afterServing,
   isNews,
@@ -195,6 +197,7 @@ export function createRoster(options: RosterOptions) {
         reloading: (frame) =>
           updateReport(pod, state, context, (it) => afterReloading(it, frame, context.clock.now())),
         serving: (frame) => updateReport(pod, state, context, (it) => afterServing(it, frame)),
+        reads: (reads) => handleReads(pod, state, reads, context),
         checked: (checked) => handleChecked(pod, state, checked, context),
         left: () => {
           if (state.session === session) handleLeft(pod, state, context);
@@ -376,6 +379,14 @@ function updateReport(
   const before = state.report;
   state.report = before && update(before);
   if (state.report !== before) context.onChange(pod.uid);
+}
+
+function handleReads(pod: LinkPod, state: PodState, reads: Reads, context: FrameContext): void {
+  const before = state.report;
+  if (!before) return;
+  state.report = afterReads(before, reads, context.clock.now());
+  // The ack that follows starts a reconcile.
+  if (before.asked === null && isNews(before, state.report)) context.onChange(pod.uid);
 }
 
 function handleChecked(pod: LinkPod, state: PodState, frame: Checked, context: FrameContext): void {

@@ -18,6 +18,7 @@ import {
   type SourcePath,
   type Want,
 } from '../../lib/protocol/protocol.ts';
+import { MAX_REPORTED_FILES, READ_STATES, type ReadsFrame } from '../../lib/protocol/reads.ts';
 import { isObject, parseJson } from '../../lib/text/json.ts';
 import { escaped, escapedStart } from '../../lib/text/one-line.ts';
 import { MAX_NAMED } from './send-files.ts';
@@ -74,6 +75,27 @@ const source = z
   .regex(/^(configmaps|secrets)\/[-.a-z0-9]{1,253}$/)
   .transform((path) => path as SourcePath);
 
+const fileName = z
+  .string()
+  .regex(/^(configmaps|secrets)\/[-.a-z0-9]{1,253}\/[-._a-zA-Z0-9]{1,253}$/);
+const readsFields = {
+  content: sha256,
+  files: z
+    .array(
+      z.object({
+        file: fileName,
+        state: z.enum(READ_STATES),
+        agoMs,
+        firstAgoMs: agoMs,
+        isEarlier: mark,
+      }),
+    )
+    .max(MAX_REPORTED_FILES),
+  readAgoMs: agoMs.optional(),
+  startOnly: z.array(fileName).max(MAX_REPORTED_FILES),
+  isBlind: mark,
+};
+
 const helloOfAnyVersionSchema = z.object({ type: z.literal('hello'), protocol: z.number() });
 
 const helloSchema = z.object({
@@ -88,6 +110,7 @@ const helloSchema = z.object({
   trying: z.object({ content: sha256, revision, attempt }).nullable(),
   booted: z.boolean(),
   trusts: sha256.nullable(),
+  reads: z.object(readsFields).optional(),
 }) satisfies z.ZodType<Hello>;
 
 const wantSchema = z.object({
@@ -133,6 +156,11 @@ const servingSchema = z.object({
   content: sha256,
 }) satisfies z.ZodType<Serving>;
 
+const readsSchema = z.object({
+  type: z.literal('reads'),
+  ...readsFields,
+}) satisfies z.ZodType<ReadsFrame>;
+
 const gateAnswerSchema = z.object({
   type: z.literal('answer'),
   id: nonNegativeInt,
@@ -154,6 +182,7 @@ const frameSchema: z.ZodType<FromSidecar> = z.compile(
     ackSchema,
     reloadingSchema,
     servingSchema,
+    readsSchema,
     gateAnswerSchema,
     checkedSchema,
   ]),

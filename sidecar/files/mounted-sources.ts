@@ -80,6 +80,7 @@ export function swapToMounts(
   mounts: readonly Mount[],
   base: DiskRevision | null,
   now: Date,
+  show: (onDisk: DiskRevision) => void = (onDisk) => swap(folders, onDisk),
 ): DiskRevision {
   using openFolders = new DisposableStack();
   const folderOf = new Map(mounts.map((it) => [it.source, openFolders.use(openFolder(it.at))]));
@@ -94,7 +95,7 @@ export function swapToMounts(
       if (folder === undefined) throw new Error(`${source}/${key} was changed on the disk`);
       eachPiece(folder, key, (piece) => void receiver.write(piece));
     }
-    swap(folders, onDisk);
+    show(onDisk);
     return onDisk;
   } catch (error) {
     discard(folders, onDisk);
@@ -112,6 +113,7 @@ export function copyEdits(
   edits: Digests,
   inPlace: DiskRevision,
   now: Date,
+  show?: (onDisk: DiskRevision) => void,
 ): DiskRevision | null {
   const mounts = [...edits].flatMap(([source, digest]) => {
     if (digestSource(inPlace.files.filter((it) => it.source === source)) === digest) return [];
@@ -121,7 +123,7 @@ export function copyEdits(
     return [mount];
   });
   if (mounts.length === 0) return null;
-  return swapToMounts(folders, listAppSources(folders), mounts, inPlace, now);
+  return swapToMounts(folders, listAppSources(folders), mounts, inPlace, now, show);
 }
 
 /** The sources that the app mounts. */

@@ -55,8 +55,9 @@ type Link = {
  * deleted. The layout is the kubelet's: `..data` → the timestamped folder, and `key` →
  * `..data/key`. A volume that already shows these files is not touched, because an app that watches
  * it would reload twice.
+ * `beforeShown` runs when the sidecar has read the app's files for the last time.
  */
-export function swap(folders: Folders, onDisk: DiskRevision): void {
+export function swap(folders: Folders, onDisk: DiskRevision, beforeShown?: () => void): void {
   const appFolders = asAppSees(folders);
   const volumes = onDisk.folders.map((each) => ({
     timestamped: each.name,
@@ -86,13 +87,31 @@ export function swap(folders: Folders, onDisk: DiskRevision): void {
   createLinks(links);
   for (const { root, timestamped } of outdated)
     withVolumeErrors(root.name, () => moveCopyToApp(root, timestamped));
+  const outdatedSubPaths = findOutdatedSubPaths(folders, onDisk);
+  beforeShown?.();
   for (const { folder, temporary, name } of links)
     withVolumeErrors(folder.name, () =>
       fs.renameSync(pathIn(folder, temporary), pathIn(folder, name)),
     );
   for (const { folder, linkNames } of volumes)
     withVolumeErrors(folder.name, () => removeStaleLinks(folder, linkNames));
-  writeSubPathFiles(folders, onDisk);
+  writeSubPathFiles(folders, onDisk, outdatedSubPaths);
+}
+
+/** The paths of the copies that the app reads. A file may have several. */
+export function listAppPaths(folders: Folders, onDisk: DiskRevision) {
+  const timestamped = new Map(onDisk.folders.map(({ volume, name }) => [volume, name]));
+  const inAppFolder = locateRevision(folders, onDisk).map(({ volume, path, file }) => ({
+    file,
+    path: pathIn(getVolume(folders, volume).app, `${timestamped.get(volume)}/${path}`),
+    isSubPath: false,
+  }));
+  const bySubPath = subPathLocations(folders, onDisk).map(({ volume, path, file }) => ({
+    file,
+    path: pathIn(getVolume(folders, volume), `${SUBPATH_FOLDER}/${path}`),
+    isSubPath: true,
+  }));
+  return [...inAppFolder, ...bySubPath];
 }
 
 /** True if every volume shows these files, undamaged. */
@@ -100,7 +119,7 @@ export function areInPlace(folders: Folders, onDisk: DiskRevision): boolean {
   const appFolders = asAppSees(folders);
   return (
     onDisk.folders.every((each) => isShown(appFolders, onDisk, each)) &&
-    areSubPathFilesCurrent(folders, onDisk)
+    findOutdatedSubPaths(folders, onDisk).length === 0
   );
 }
 
@@ -223,14 +242,17 @@ const SUBPATH_FOLDER = 'alone';
  * Writes the files that differ. The file of a removed key stays, because it cannot be unmounted
  * from a running container.
  */
-function writeSubPathFiles(folders: Folders, onDisk: DiskRevision): void {
-  for (const location of subPathLocations(folders, onDisk)) {
+function writeSubPathFiles(
+  folders: Folders,
+  onDisk: DiskRevision,
+  outdated: readonly FileLocation[],
+): void {
+  for (const location of outdated) {
     const volume = getVolume(folders, location.volume);
     const path = `${SUBPATH_FOLDER}/${location.path}`;
     withVolumeErrors(location.volume, () => {
       makeFolders(volume, path.split('/').slice(0, -1));
       inParentFolder(volume, path, (into, name) => {
-        if (nullIfCode(['ENOENT'], () => digestOf(into, name)) === location.file.sha256) return;
         atLocation(folders, onDisk, location, (from, storedName) =>
           writeInPlace(into, name, location.mode, (write) => eachPiece(from, storedName, write)),
         );
@@ -240,12 +262,12 @@ function writeSubPathFiles(folders: Folders, onDisk: DiskRevision): void {
 }
 
 /** A file that cannot be read is not current, and must be written again. */
-function areSubPathFilesCurrent(folders: Folders, onDisk: DiskRevision): boolean {
-  return subPathLocations(folders, onDisk).every(
+function findOutdatedSubPaths(folders: Folders, onDisk: DiskRevision): FileLocation[] {
+  return subPathLocations(folders, onDisk).filter(
     ({ volume, path, file }) =>
       nullIfFails(() =>
         inParentFolder(getVolume(folders, volume), `${SUBPATH_FOLDER}/${path}`, digestOf),
-      ) === file.sha256,
+      ) !== file.sha256,
   );
 }
 

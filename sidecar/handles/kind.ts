@@ -75,6 +75,10 @@ export type HandleRunner<Spec extends object> = {
   readonly isBlindToStart?: true;
   /** `fire` confirms that the app accepts the files. The app may still be loading them. */
   readonly confirmsEarly?: true;
+  /** `fire` runs a command, so a read meanwhile may be that command's, or the app's. */
+  readonly mayReadFiles?: true;
+  /** The sidecar gives the app the content of the files, so the app need not read them. */
+  readonly needsNoRead?: true;
   /** `findFault` repeats at this interval after it has passed, because a fault can come later. */
   readonly recheckMs?: number;
   /** Parses the fields of this kind in the operator's frame. Throws if one is invalid. */

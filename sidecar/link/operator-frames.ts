@@ -29,6 +29,7 @@ import {
   type Try,
   type Verify,
 } from '../../lib/protocol/protocol.ts';
+import { MAX_READ_WATCH_MS } from '../../lib/protocol/reads.ts';
 import { parseJson, pickFields } from '../../lib/text/json.ts';
 import {
   type Fields,
@@ -104,6 +105,9 @@ function readAssign(frame: Fields): Assign {
     ...(frame['isYetToBeReady'] === true && { isYetToBeReady: true }),
     ...(frame['isGoingBack'] === true && { isGoingBack: true }),
     ...readProbes(frame['probes']),
+    ...(frame['watchReadsMs'] !== undefined && {
+      watchReadsMs: integer(frame['watchReadsMs'], 'watchReadsMs', 0, MAX_READ_WATCH_MS),
+    }),
   };
 }
 
@@ -148,6 +152,14 @@ function readCheck(frame: Fields): Check {
     handle: readHandleAndVerify(object(frame['handle'], 'handle')),
     containerId: readContainerId(frame),
     graceMs: integer(frame['graceMs'], 'graceMs', 0, 24 * 3600 * 1000),
+    ...(frame['startLeftMs'] !== undefined && {
+      startLeftMs: integer(
+        frame['startLeftMs'],
+        'startLeftMs',
+        -MAX_READ_WATCH_MS,
+        MAX_READ_WATCH_MS,
+      ),
+    }),
   };
 }
 

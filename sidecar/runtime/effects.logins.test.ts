@@ -9,6 +9,7 @@ import { accessToWire } from '../../crds/access.ts';
 import { createTokenCache } from '../../lib/http/oauth2.ts';
 import type { PodContext } from '../handles/kind.ts';
 import type { Work, WorkResult } from '../state/work.ts';
+import { anIdleWatcher } from '../testing/idle-watcher.ts';
 import { listening } from '../testing/listening.ts';
 import { anAssignment } from '../testing/operator-double.ts';
 import { createEffectRunner } from './effects.ts';
@@ -78,6 +79,7 @@ async function anApp(t: TestContext, type: 'Bearer' | 'OAuth2', token: string, t
 
   let onResult: (result: WorkResult) => void = () => {};
   const runner = createEffectRunner({
+    reads: anIdleWatcher(),
     folders: new Map(),
     context: { logins, proc: '/proc', tokens: createTokenCache(), now: () => now } as PodContext,
     send: () => true,

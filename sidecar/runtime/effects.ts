@@ -17,7 +17,7 @@ import {
 import { errorSummary, seconds, summaryLine } from '../../lib/text/one-line.ts';
 import { nullIfFails } from '../files/folder.ts';
 import { discard, type Receiver, receive, stage } from '../files/staging.ts';
-import { areInPlace, swap } from '../files/swap.ts';
+import { areInPlace } from '../files/swap.ts';
 import {
   collectGarbage,
   deleteReplacedFiles,
@@ -30,11 +30,12 @@ import { checkPort } from '../handles/check-port.ts';
 import { checkFiles, prepareCheck } from '../handles/exec/check-files.ts';
 import { runnerFor } from '../handles/index.ts';
 import type { HandleContext, PodContext } from '../handles/kind.ts';
-import { verify } from '../handles/verify.ts';
 import { createQuote } from '../log/json-log.ts';
+import type { ReadWatcher } from '../reads/read-watcher.ts';
 import type { DiskRevision, StagedTry } from '../state/journal.ts';
 import { type Effect, failed, type Work, type WorkResult } from '../state/work.ts';
 import { createRequestWaiter } from './open-request.ts';
+import { type VerifyWork, verifyReload } from './verify-reload.ts';
 
 /** Old files are deleted after this delay, so that a reader that is just opening one can finish. */
 const DELETE_DELAY_MS = 50;
@@ -46,6 +47,7 @@ const MIN_RELOAD_MS = 1000;
 type EffectDependencies = {
   readonly folders: Folders;
   readonly context: PodContext;
+  readonly reads: ReadWatcher;
   /** Returns false if the stream is not connected. The next hello then reports the state. */
   readonly send: (frame: Want | Ack | Reloading) => boolean;
   readonly ended: (ticket: number, result: WorkResult) => void;
@@ -67,7 +69,7 @@ type Enclosed = NonNullable<Assign['enclosed']>;
  * and is never thrown.
  */
 export function createEffectRunner(dependencies: EffectDependencies) {
-  const { folders, context } = dependencies;
+  const { folders, context, reads } = dependencies;
   /** The new files, from staging until the swap. */
   let staged: DiskRevision | null = null;
   const transfer = createFileTransfer(dependencies);
@@ -116,7 +118,7 @@ export function createEffectRunner(dependencies: EffectDependencies) {
         const damage = work.checked ? null : findDamage(folders, work.to);
         if (damage !== null)
           return failed(summaryLine(`its files were changed on the disk: ${damage}`, 400));
-        swap(folders, work.to);
+        reads.swap(work.to);
         staged = null;
         return sleep(DELETE_DELAY_MS).then(() => {
           deleteReplacedFiles(folders);
@@ -124,12 +126,18 @@ export function createEffectRunner(dependencies: EffectDependencies) {
         });
       }
       case 'fire':
-        return fire(work, requests, contextFor(work));
+        return fire(work, requests, reads, contextFor(work));
       case 'verify':
-        if (work.resumed && !areInPlace(folders, work.onDisk))
-          return failed('its files are not in place');
-        return verify(work, contextFor(work)).then((it) => logins.afterVerify(work.assign, it));
+        return verifyFiles(work);
     }
+  };
+
+  const verifyFiles = async (work: VerifyWork): Promise<WorkResult> => {
+    const handleContext = contextFor(work);
+    if (work.resumed && !(await reads.during('ignored', () => areInPlace(folders, work.onDisk))))
+      return failed('its files are not in place');
+    const result = await verifyReload(work, handleContext, dependencies);
+    return logins.afterVerify(work.assign, result);
   };
 
   const runAndReport = async (ticket: number, work: Work): Promise<void> => {
@@ -276,17 +284,30 @@ async function precheck(
 async function fire(
   work: FireWork,
   requests: ReturnType<typeof createRequestWaiter>,
+  reads: ReadWatcher,
   context: HandleContext,
 ): Promise<WorkResult> {
   const { handle } = work.assign;
-  const reload = (timeoutMs: number) =>
+  const runner = runnerFor(handle);
+  const tell = (timeoutMs: number) =>
     requests.wait({ ...work, timeoutMs }, context.signal, (limits) =>
-      runnerFor(handle).fire(handle, work.before, { ...context, ...limits }),
+      runner.fire(handle, work.before, { ...context, ...limits }),
     );
+  const reload = async (timeoutMs: number) => {
+    const result = await (runner.mayReadFiles
+      ? reads.during('doubtful', () => tell(timeoutMs))
+      : tell(timeoutMs));
+    if (result.kind !== 'fired') return result;
+    if (runner.needsNoRead) reads.excuse('all');
+    reads.noteFired(runner.reloadsOnSwap === true);
+    return result;
+  };
   const check = findCheck(work.assign, context);
   if (check === undefined) return await reload(work.timeoutMs);
   const endsAt = context.now() + work.timeoutMs;
-  const failure = await checkFiles(check, context);
+  // An app that watches its files reads them while the check does.
+  const checkReads = runner.reloadsOnSwap ? 'doubtful' : 'ignored';
+  const failure = await reads.during(checkReads, () => checkFiles(check, context));
   return failure ?? (await reload(Math.max(MIN_RELOAD_MS, endsAt - context.now())));
 }
 

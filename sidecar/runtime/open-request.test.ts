@@ -12,6 +12,7 @@ import { enterStep } from '../decide/enter-step.ts';
 import type { PodContext } from '../handles/kind.ts';
 import { EMPTY_JOURNAL } from '../state/journal.ts';
 import type { Decision, WorkResult } from '../state/work.ts';
+import { anIdleWatcher } from '../testing/idle-watcher.ts';
 import { anAssignment } from '../testing/operator-double.ts';
 import { createEffectRunner } from './effects.ts';
 
@@ -24,6 +25,7 @@ async function aSlowApp(t: TestContext) {
   const frames: string[] = [];
   let ended = Promise.withResolvers<WorkResult>();
   const runner = createEffectRunner({
+    reads: anIdleWatcher(),
     folders: new Map(),
     context: { now: clock.now, wallClock: clock.now, logins: '' } as PodContext,
     send: ({ type }) => frames.push(type) > 0,

@@ -1280,7 +1280,7 @@ spec:
                         - rule: has(self.workers) != has(self.http)
                           message: verify must specify exactly one of workers or http
                     timeout:
-                      description: The time limit for each attempt on a pod, including the check, the reload and verification. The app may be unready for this long. A Ready pod gets at least 5m to answer the request of the handle http. Without verify, the first wave also waits this long for the app to load its files. A duration from 1s to 10m.
+                      description: The time limit for each attempt on a pod, including the check, the reload and verification. The app may be unready for this long. A Ready pod gets at least 5m to answer the request of the handle http. Without verify, the first wave also waits this long for the app to load its files, unless the sidecar has seen the app read them. A duration from 1s to 10m.
                       type: string
                       default: 20s
                       maxLength: 32
@@ -3309,6 +3309,89 @@ spec:
                         type: string
                         maxLength: 64
                   x-kubernetes-list-type: atomic
+                reads:
+                  description: The files that the sidecars have seen their apps read.
+                  type: object
+                  required:
+                    - changed
+                    - startOnly
+                    - unwatched
+                  properties:
+                    changed:
+                      description: Up to 20 files that the last reload changed, or that are still unread.
+                      type: array
+                      maxItems: 20
+                      items:
+                        type: object
+                        required:
+                          - kind
+                          - name
+                          - key
+                          - read
+                          - unread
+                          - unknown
+                        properties:
+                          kind:
+                            description: The source's kind.
+                            type: string
+                            enum:
+                              - ConfigMap
+                              - Secret
+                          name:
+                            description: The source's name.
+                            type: string
+                            maxLength: 253
+                          key:
+                            description: The key of the file.
+                            type: string
+                            maxLength: 253
+                          read:
+                            description: The number of pods that have read the new content.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                          unread:
+                            description: The number of pods that read the file at their start, and have not read the new content.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                          unknown:
+                            description: The number of other pods that have the new content. Their app may read the file only on request, or a command may have been the reader.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                      x-kubernetes-list-type: atomic
+                    startOnly:
+                      description: Up to 20 files that the app read at its start, and not after a reload.
+                      type: array
+                      maxItems: 20
+                      items:
+                        type: object
+                        required:
+                          - kind
+                          - name
+                          - key
+                        properties:
+                          kind:
+                            description: The source's kind.
+                            type: string
+                            enum:
+                              - ConfigMap
+                              - Secret
+                          name:
+                            description: The source's name.
+                            type: string
+                            maxLength: 253
+                          key:
+                            description: The key of the file.
+                            type: string
+                            maxLength: 253
+                      x-kubernetes-list-type: atomic
+                    unwatched:
+                      description: The number of pods whose sidecar cannot see reads, because inotify is missing or used up.
+                      type: integer
+                      format: int64
+                      minimum: 0
                 failedPods:
                   description: Up to 20 pods that refused or failed.
                   type: array

@@ -3,7 +3,7 @@
 import { commandOf, confirmsEdits, targetContainer } from '../../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { parseSourceKey } from '../../../crds/source.ts';
-import { isGenerated, mayReplacePods, ownedBy } from '../../../lib/inject/claim.ts';
+import { isGenerated, mayReplacePods, ownedBy, sidecarOf } from '../../../lib/inject/claim.ts';
 import { HARMS, type Harm } from '../../../lib/model/delivery.ts';
 import type {
   Millis,
@@ -27,6 +27,7 @@ import { isReleased, listUnpassedTemplates } from '../../plan/releases/index.ts'
 import type { ObserveContext } from '../observe-context.ts';
 import { findHarm, isOnlyPinned } from '../workloads/observe-deliveries.ts';
 import { newestTemplates, templateOfPod, type Workloads } from '../workloads/observe-workloads.ts';
+import { withAppReads } from './app-reads.ts';
 import { withMissingKeys } from './missing-keys.ts';
 import { findPodsWithoutSidecar } from './missing-sidecars.ts';
 import type { PinnedCopies } from './pinned-copies.ts';
@@ -85,6 +86,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     return running ? (revisionNameOf(running) ?? 'other') : undefined;
   };
 
+  const findSidecar = sidecarOf(policy);
   const isOurs = ownedBy(policy);
   const isLeaving = isLeavingNow(reconcileInput, pods, context);
   const { isReplacing, isReplacingNext } = judgeRestartOn(reconcileInput, pods, runningOf);
@@ -141,14 +143,16 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     if (isReplacing) return reloadedPod(pod, reloaded(), input);
     if (usesReplacement) return restartingPod(pod, input);
     if (isReleased(progress, templateOfPod(pod))) return podOfRelease(pod, reloaded(), input);
-    const converted = sidecarPod(
+    const report = context.link.report(address ?? '');
+    const unchecked = sidecarPod(
       pod,
       hasSidecar,
-      context.link.report(address ?? ''),
+      report,
       input.topologyOf(pod),
       revisionNameOf,
       namedContainer,
     );
+    const converted = withAppReads(unchecked, pod, report, findSidecar(pod));
     return confirmsEarly ? withCommandProof(converted, confirms) : converted;
   };
   return {

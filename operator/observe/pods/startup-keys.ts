@@ -10,6 +10,7 @@ import {
   type RevisionContent,
   type SourceContent,
 } from '../../../lib/sources/content.ts';
+import { compilePattern } from '../../../lib/sources/key-patterns.ts';
 import { isPin, pinnedName, withoutDigest } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
@@ -101,12 +102,4 @@ export function createKeyTest(
     );
     return (key) => keySets.some((usedKeys) => usedKeys.has('*') || usedKeys.has(key));
   };
-}
-
-/** Compiles a pattern with at most one `*`, such as `listen.*`. */
-function compilePattern(pattern: string): KeyTest {
-  const [before = '', after] = pattern.split('*');
-  if (after === undefined) return (key) => key === pattern;
-  return (key) =>
-    key.length >= before.length + after.length && key.startsWith(before) && key.endsWith(after);
 }

@@ -81,7 +81,9 @@ function gateFailsBy({ rollout }: ActiveSnapshot, pod: TargetPod): Millis | null
 /**
  * Without `verify`, the app may go on serving its old config until `timeout`, for example because
  * it polls its files. Only the first wave waits for that, since the other pods run the same app.
+ * An app that is known to have read the files needs no such time.
  */
 function loadingMs({ rollout, policy }: ActiveSnapshot, pod: TargetPod): Millis {
-  return rollout.wave === 0 && isUnconfirmed(pod) ? policy.timeoutMs : 0;
+  const mayLoadLater = isUnconfirmed(pod) && pod.running?.readAt === undefined;
+  return rollout.wave === 0 && mayLoadLater ? policy.timeoutMs : 0;
 }

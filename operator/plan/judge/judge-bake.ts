@@ -29,6 +29,7 @@ import {
 } from '../waves/index.ts';
 import type { Wait } from './await-pods.ts';
 import { probesAnswerAt, sayAwaitingProbes } from './await-probes.ts';
+import { readsDueAt, sayAwaitingReads } from './await-reads.ts';
 import { sufficientBakeMs } from './shorten-bake.ts';
 
 /** The pod's workload needs this many healthy pods on the candidate. */
@@ -43,9 +44,10 @@ export function judgeBake(
   const since = Math.min(bakingSince(rollout) ?? now, now);
   const bakeMs = Math.min(openBakeMs(view), sufficientBakeMs(view, since), affordableBakeMs(view));
   const plannedEnd = since + bakeMs + extraBakeMs(view);
-  const endsAt = Math.max(plannedEnd, probesAnswerAt(view));
-  const awaitsProbes = endsAt > plannedEnd ? [sayAwaitingProbes(view)] : [];
-  const reasons = [explainBake(view, endsAt), ...awaitsProbes];
+  const probesEnd = probesAnswerAt(view);
+  const endsAt = Math.max(plannedEnd, probesEnd, readsDueAt(view));
+  const awaitsProbes = probesEnd > plannedEnd ? [sayAwaitingProbes(view)] : [];
+  const reasons = [explainBake(view, endsAt), ...sayAwaitingReads(view), ...awaitsProbes];
   const wait = { kind: 'wait', stage: 'bake', bakeSince: since, reasons } as const;
   if (now < endsAt) return { ...wait, until: endsAt };
 

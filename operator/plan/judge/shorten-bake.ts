@@ -12,6 +12,7 @@ import { startedPods } from '../pods/index.ts';
 import { openReleases } from '../releases/index.ts';
 import { type ActiveView, bakingSince, causeOf } from '../state/index.ts';
 import { ALL_AT_ONCE, findOpenWave, openBakeMs, reachesFurther } from '../waves/index.ts';
+import { listMissingReads } from './await-reads.ts';
 import { faultIn } from './gate-faults.ts';
 import { isDryRun, judgeGates } from './measured-gates.ts';
 import { controlPods, lastComparisons, measurementsOf } from './measurements.ts';
@@ -22,7 +23,11 @@ export function sufficientBakeMs(view: ActiveView, since: Millis): Millis {
   const minBakeMs = findOpenWave(view)?.minBakeMs;
   if (minBakeMs === undefined || needsWholeBake(view) || !keepsPodsWaiting(view)) return Infinity;
   if (!policy.gates.every((gate) => hasSeenEnough(view, gate))) return Infinity;
-  return Math.max(minBakeMs, ...reached.map((pod) => probesFailAfterMs(pod, since)));
+  if (listMissingReads(view).length > 0) return Infinity;
+  // Until the app read the files, the gates saw its old config.
+  const readAfterMs =
+    Math.max(since, ...reached.map(({ running }) => running?.readAt ?? 0)) - since;
+  return Math.max(readAfterMs + minBakeMs, ...reached.map((pod) => probesFailAfterMs(pod, since)));
 }
 
 /** Why the bake that passes now has ended early, and by how much. Undefined if it has not. */

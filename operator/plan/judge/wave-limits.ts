@@ -17,6 +17,7 @@ import { isSince, runsCandidate, startedPods, wasRemovedWithCandidate } from '..
 import { type ActiveSnapshot, type ActiveView, currentRestart } from '../state/index.ts';
 import { openBakeMs } from '../waves/index.ts';
 import { probesAnswerAt } from './await-probes.ts';
+import { readsDueAt } from './await-reads.ts';
 import { watchedSince } from './measurements.ts';
 
 /**
@@ -84,7 +85,7 @@ export function progressDeadline(snapshot: ActiveSnapshot): Millis | null {
   const started = startedPods(pods);
   if (started.length === 0) return null;
   const plannedEnd = rollout.kind === 'Baking' ? watchedSince(snapshot) + openBakeMs(snapshot) : 0;
-  const bakeEndsAt = Math.max(plannedEnd, probesAnswerAt(snapshot));
+  const bakeEndsAt = Math.max(plannedEnd, probesAnswerAt(snapshot), readsDueAt(snapshot));
   const onCandidate = started.filter((pod) => runsCandidate(pod, snapshot));
   const progressTimes = [
     // The birth of the oldest pod, so that time without any pod does not count.

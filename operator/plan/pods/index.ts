@@ -50,6 +50,7 @@ export {
   hasReloaded,
   isReadyAnew,
   isUnconfirmed,
+  listUnreadFiles,
   probeFailsBy,
   probeRecoversBy,
   readyDeadline,

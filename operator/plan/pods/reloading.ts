@@ -8,6 +8,7 @@
  * stable revision, which has no canary.
  */
 
+import type { AppReads } from '../../../lib/model/pod.ts';
 import type { Millis, Policy, Running, TargetPod } from '../../../lib/model/situation.ts';
 import { isActive, type Snapshot, wasGivenUp } from '../state/index.ts';
 import { countRestarts, wasOnceReady } from './pod-health.ts';
@@ -36,6 +37,11 @@ export function isUnconfirmed(pod: TargetPod): boolean {
   return reloadsInPlace(pod) && (proof === 'Delivered' || isConfirmedEarly);
 }
 
+/** An app that polls its files begins to reload when it reads them. */
+function loadedAt({ at, readAt = 0 }: Running): Millis {
+  return Math.max(at, readAt);
+}
+
 /** The kubelet has seen the pod become Ready on its present files. */
 export function isReadyAnew({ running, readySince = 0 }: TargetPod): boolean {
   return running !== null && readySince > running.at + STATUS_LAG_MS;
@@ -46,7 +52,7 @@ export function probeFailsBy(pod: TargetPod): Millis | null {
   const { running, probes } = pod;
   if (running === null || probes?.readiness === undefined) return null;
   if (!reloadsInPlace(pod) || !hasReloaded(pod)) return null;
-  return running.at + probes.readiness.failureMs + STATUS_LAG_MS;
+  return loadedAt(running) + probes.readiness.failureMs + STATUS_LAG_MS;
 }
 
 /** When a pod that has served since its ack would be seen Ready. Null without a probe. */
@@ -57,7 +63,11 @@ export function probeRecoversBy({ running, probes }: TargetPod): Millis | null {
 
 /** The app has the policy's timeout to serve again, and then its probe has to notice that. */
 export function readyDeadline({ running, probes }: TargetPod, policy: Policy): Millis {
-  return (running?.at ?? 0) + timeoutMs(policy) + (probes?.readiness?.recoveryMs ?? 0);
+  return (
+    (running === null ? 0 : loadedAt(running)) +
+    timeoutMs(policy) +
+    (probes?.readiness?.recoveryMs ?? 0)
+  );
 }
 
 /**
@@ -116,4 +126,9 @@ function mayRecoverUntil(pod: TargetPod, policy: Policy): Millis | null {
   if (pod.unreadyPart !== undefined) return readyDeadline(pod, policy);
   if (probeFailsBy(pod) === null) return null;
   return isUnconfirmed(pod) ? readyDeadline(pod, policy) : probeRecoversBy(pod);
+}
+
+/** The changed files that the app read at its start, and is known not to have read since. */
+export function listUnreadFiles({ running }: TargetPod): AppReads['files'] {
+  return running?.reads?.files.filter(({ state }) => state === 'Unread') ?? [];
 }

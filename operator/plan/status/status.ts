@@ -17,6 +17,7 @@ import {
 import { sayInactive, sayProtection } from './protected-condition.ts';
 import { findGaps, type StatusInput, whyAllLive } from './protection-gaps.ts';
 import { judgeHealth } from './reported-health.ts';
+import { findUnread } from './unread-files.ts';
 
 export function judgeStatus(
   situation: Situation,
@@ -33,7 +34,10 @@ export function judgeStatus(
   const gaps = isInForce ? findGaps(situation, input) : [];
 
   const facts = { situation, progress, input, health, gaps };
-  const own = withDeliveryNote(checkServing(checkPhase(facts), facts), facts);
+  const own = withDeliveryNote(
+    withUnreadNote(checkServing(checkPhase(facts), facts), facts),
+    facts,
+  );
   // Another policy may have decided about the same edit, or the fleet's class may have a typo.
   const { phase, findings } = own;
   const message = [own.message, input.otherVerdict, input.unreadEntry].filter(Boolean).join('; ');
@@ -68,6 +72,12 @@ function countProtectedPods(input: StatusInput): number {
   return input.vitals.length + input.departing.length - unprotected.size;
 }
 
+/** A rollout reports its own missing reads. */
+function withUnreadNote(summary: Summary, { situation }: StatusFacts): Summary {
+  const unread = summary.phase === 'Healthy' ? findUnread(situation) : null;
+  return unread === null ? summary : withFinding(summary, unread);
+}
+
 /**
  * Adds a warning to a Healthy status if a source has the delivery Watch only because a restart
  * would do harm. The pods have the new files, but we do not know whether the app rereads them.
@@ -78,7 +88,9 @@ function withDeliveryNote(summary: Summary, { situation, input }: StatusFacts): 
     ({ delivery, reason }) => delivery === 'Watch' && reason in HARMS,
   );
   if (summary.phase !== 'Healthy' || summary.findings.length > 0 || !mayBeUnread) return summary;
-  if (!situation.pods.some(({ running }) => running?.proof === 'Delivered')) return summary;
+  const isUnseen = ({ running }: TargetPod) =>
+    running?.proof === 'Delivered' && running.readAt === undefined;
+  if (!situation.pods.some(isUnseen)) return summary;
 
   const text = 'the files are delivered, but the app may read them only at its next start';
   return withFinding(summary, { reason: 'Delivered', text });

@@ -15,6 +15,7 @@ import { createEffectRunner } from '../../runtime/effects.ts';
 import { createHandleChecker } from '../../runtime/handle-checker.ts';
 import { passesProbe } from '../../runtime/repeat-probes.ts';
 import type { Work, WorkResult } from '../../state/work.ts';
+import { anIdleWatcher } from '../../testing/idle-watcher.ts';
 import { readHandle } from '../index.ts';
 import type { CheckContext, HandleContext } from '../kind.ts';
 import { readProcess } from '../processes.ts';
@@ -192,6 +193,7 @@ test('the app is told only after its check has passed, or on the way back', asyn
       const assign = { content: 'new', handle, sources: [] };
       const work = { kind: 'fire', assign, onDisk: { content }, since, timeoutMs: LONG_MS };
       createEffectRunner({
+        reads: anIdleWatcher(),
         folders: new Map(),
         context: app.context as unknown as HandleContext,
         send: () => true,

@@ -16,6 +16,7 @@ export const exec = handleRunner({
   isIdempotent: true,
   isBlindToStart: true,
   confirmsEarly: true,
+  mayReadFiles: true,
   recheckMs: 60_000,
   read: (fields): Exec => ({
     container: string(fields['container'], 'container', 253),

@@ -190,6 +190,7 @@ function aStream(startsWithHello: boolean) {
     ack: (ack) => void acks.push(ack),
     reloading: noop,
     serving: noop,
+    reads: noop,
     answer: noop,
     checked: () => {},
     left: noop,

@@ -15,6 +15,7 @@ import { swap } from '../../../sidecar/files/swap.ts';
 import type { PodContext } from '../../../sidecar/handles/kind.ts';
 import { createEffectRunner } from '../../../sidecar/runtime/effects.ts';
 import type { WorkResult } from '../../../sidecar/state/work.ts';
+import { anIdleWatcher } from '../../../sidecar/testing/idle-watcher.ts';
 import { anAssignment } from '../../../sidecar/testing/operator-double.ts';
 import { aVolume } from '../../../sidecar/testing/volume.ts';
 import { aCorruption } from './mutate.ts';
@@ -64,6 +65,7 @@ test(`only files that match their announcement are accepted, and ${PIECE_COUNT} 
       const assign = anAssignment({ 'configmaps/web': texts });
       const results: WorkResult[] = [];
       const runner = createEffectRunner({
+        reads: anIdleWatcher(volume.folders),
         folders: volume.folders,
         context: POD_CONTEXT,
         send: () => true,

@@ -29,7 +29,7 @@ type Rule = Fault & {
 };
 
 /** These reasons say that the app may not have read the edit. */
-const DISCLAIMERS = ['ReadsLive', 'SidecarMissing', 'AwaitingNextStart', 'Delivered'];
+const DISCLAIMERS = ['ReadsLive', 'SidecarMissing', 'AwaitingNextStart', 'Delivered', 'Unread'];
 
 export const RULES: readonly Rule[] = [
   {

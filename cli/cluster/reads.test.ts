@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { aPolicy, healthy, rolling } from '../testing/objects.ts';
+import { describeChangedFile, warnOfReads } from './reads.ts';
+
+const FILE = { kind: 'ConfigMap', name: 'web-config', key: 'main.conf' } as const;
+const UNREAD = { ...FILE, read: 0, unread: 3, unknown: 0 };
+
+function warn(status: ReloadPolicyStatus, reads: object, restartOn?: object): string {
+  const withReads = { ...status, reads: { changed: [], startOnly: [], unwatched: 0, ...reads } };
+  const handle = { signal: { process: 'app' }, restartOn };
+  return warnOfReads(aPolicy(withReads, 'web', { handle })).join();
+}
+
+test('doctor names a key that the app reads only at its start, until restartOn has it', () => {
+  const named = /read main\.conf at its start, and not after a reload: .*restartOn/;
+  assert.match(warn(healthy, { startOnly: [FILE] }), named);
+  assert.match(warn(healthy, { changed: [UNREAD] }), named);
+  assert.equal(warn(healthy, { startOnly: [FILE] }, { keys: ['main.*'] }), '');
+});
+
+test('during a rollout, an unread file may still be polled', () =>
+  assert.match(warn(rolling, { changed: [UNREAD] }), /^not confirmed: /));
+
+test('doctor says when sidecars have no inotify', () =>
+  assert.match(warn(healthy, { unwatched: 2 }), /^2 of its sidecars cannot see .* inotify/));
+
+test('a changed file is shown with the pods that have read it', () =>
+  assert.equal(
+    describeChangedFile({ ...UNREAD, read: 1 }),
+    'main.conf of ConfigMap web-config: read by 1 pod, not read by 3 pods',
+  ));
