@@ -98,6 +98,8 @@ const CASES: readonly (readonly [title: string, given: Given, deliveries: string
   ['an unknown update strategy', { workload: { ownPace: 'UnknownStrategy' } }, 'Live'],
   ['an unknown volume field, which a pin keeps', { pod: NEW_FIELD }, 'Restart'],
   ['a file watcher with an unknown volume field', { app: TRAEFIK, pod: NEW_FIELD }, 'Live'],
+  ['a file watcher in gVisor', { app: TRAEFIK, pod: { runtimeClassName: 'gvisor' } }, 'Live'],
+  ['an ordinary app in gVisor', { pod: { runtimeClassName: 'gvisor' } }, 'Restart'],
   ['a program that watches its files', { app: TRAEFIK }, 'Watch'],
   [
     'a file watcher that watches another path',

@@ -20,6 +20,7 @@ import {
   allContainers,
   type Container,
   configIn,
+  isForGvisor,
   isForWindows,
   optionalIn,
   type PodSpec,
@@ -213,6 +214,7 @@ function readReloaderAnnotations(annotations: Annotations): (source: string) => 
 
 function findSidecarObstacle(spec: PodSpec): DeliveryReason | null {
   if (isForWindows(spec)) return 'SidecarWindows';
+  if (isForGvisor(spec)) return 'SidecarGvisor';
   if (spec.hostPID) return 'SidecarHostPid';
   return usesNodeDns(spec) ? 'SidecarDns' : null;
 }

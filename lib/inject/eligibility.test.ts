@@ -127,6 +127,12 @@ volumes: [{ name: conf, configMap: { name: web-config, items: [{ key: a, path: a
     message:
       'the pod has shareProcessNamespace: false, and the handle of its policy is a signal, which would not reach the app: remove it, or reload by http',
   },
+  ...['gvisor', 'runsc-kvm'].map((name) => ({
+    title: `a pod of the RuntimeClass ${name}`,
+    spec: `runtimeClassName: ${name}`,
+    message:
+      'the pod runs in gVisor (runtimeClassName), which cannot start the sidecar: let the policy restart the pods (handle.restart)',
+  })),
   {
     title: 'a pod for Windows',
     spec: 'os: { name: windows }',

@@ -14,6 +14,7 @@ import { isSidecarContainer } from '../workloads/pod-marks.ts';
 import {
   allContainers,
   type Container,
+  isForGvisor,
   isForWindows,
   type PodManifest,
   usesNodeDns,
@@ -23,6 +24,7 @@ import {
 import { templateOf } from '../workloads/templates.ts';
 import { isForOtherOwner } from './claim.ts';
 import { checkCommands } from './command-hook.ts';
+import { checkAppArmor } from './confinement.ts';
 import {
   allFilledBy,
   alreadyFilled,
@@ -49,12 +51,15 @@ export function checkEligibility(input: InjectionInput): string | null {
     checkVariableSize(input) ??
     checkModelVolume(input) ??
     checkProcesses(input) ??
+    checkAppArmor(input) ??
     checkCommands(input) ??
     checkDns(input)
   );
 }
 
 function checkNode({ pod: { spec } }: InjectionInput): string | null {
+  if (isForGvisor(spec))
+    return 'the pod runs in gVisor (runtimeClassName), which cannot start the sidecar: let the policy restart the pods (handle.restart)';
   return isForWindows(spec)
     ? 'the pod is for Windows nodes, and the sidecar is a Linux program: exclude the pod from the policy'
     : null;

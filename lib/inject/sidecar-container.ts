@@ -24,6 +24,7 @@ import type {
   User,
   Volume,
 } from '../workloads/pod-spec.ts';
+import { chooseConfinement } from './confinement.ts';
 import { type FilledVolume, type FoundSidecar, VOLUMES_VARIABLE } from './filled-volumes.ts';
 import { journalSizeMib, resourcesFor, volumeSizeMib } from './sidecar-resources.ts';
 
@@ -75,6 +76,7 @@ export function sidecarFor(input: InjectionInput, filled: readonly FilledVolume[
     resources: resourcesFor(pod, filled, input.files, input.bounds, options.scaled),
     securityContext: {
       ...user,
+      ...chooseConfinement(input, new Set(filled.map((volume) => volume.name))),
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,
       // As root, the sidecar needs the capability KILL to signal the app.

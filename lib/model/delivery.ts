@@ -29,6 +29,7 @@ export type Harm = keyof typeof HARMS;
 export const SIDECAR_OBSTACLES = {
   SidecarHostPid: 'the sidecar cannot be added to a pod with hostPID',
   SidecarWindows: 'the sidecar does not run on Windows',
+  SidecarGvisor: 'the sidecar does not start in gVisor',
   SidecarDns: 'the sidecar cannot find the operator with this dnsPolicy',
   SidecarProjection: 'the sidecar cannot fill a projected volume that has other content, too',
   SidecarVolumeField: 'the volume has a field that the sidecar does not know',

@@ -278,6 +278,14 @@ export function isForWindows({ os, nodeSelector }: PodSpec): boolean {
   return os?.name === 'windows' || nodeSelector?.['kubernetes.io/os'] === 'windows';
 }
 
+/**
+ * gVisor must read a program to run it, and our Node.js is not readable: see SECURITY.md. A pod
+ * does not name its runtime, so this goes by the usual names of the RuntimeClass.
+ */
+export function isForGvisor({ runtimeClassName = '' }: PodSpec): boolean {
+  return /gvisor|runsc/.test(runtimeClassName);
+}
+
 /** The pod asks its node's DNS server, which knows no Services. */
 export function usesNodeDns({ hostNetwork = false, dnsPolicy = 'ClusterFirst' }: PodSpec): boolean {
   return dnsPolicy === 'Default' || (hostNetwork && dnsPolicy === 'ClusterFirst');
