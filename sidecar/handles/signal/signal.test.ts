@@ -259,6 +259,10 @@ describe('a signal', () => {
       message: `may not send SIGHUP to nginx 7: the sidecar runs as uid ${uid}; give it container web's runAsUser`,
       appReached: false,
     });
+    assert.partialDeepStrictEqual(send('EACCES'), {
+      message:
+        'may not send SIGHUP to nginx 7: AppArmor or SELinux forbids it; reload by http or exec',
+    });
     assert.deepEqual(send('ESRCH'), {
       kind: 'failed',
       message: 'nginx 7 was gone when SIGHUP was sent',

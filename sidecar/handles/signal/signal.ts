@@ -172,6 +172,10 @@ export function sendSignal(
         `may not send ${signal} to ${name} ${pid}: the sidecar runs as uid ${process.getuid?.()}; give it ${owner} runAsUser`,
       );
     }
+    if (isCode(error, 'EACCES'))
+      return failed(
+        `may not send ${signal} to ${name} ${pid}: AppArmor or SELinux forbids it; reload by http or exec`,
+      );
     if (isCode(error, 'ESRCH'))
       return failed(`${name} ${pid} was gone when ${signal} was sent`, { absent: true });
     throw error;
