@@ -101,3 +101,14 @@ test('the error for an unknown container lists the existing ones', () => {
     'preflight.command.container: the pod has no container nginx, but migrate, logs, web';
   assert.deepEqual(checkerPod(template, { ...COMMAND, container: 'nginx' }), new Problem(message));
 });
+
+test("a checker pod keeps the app's user namespace and AppArmor profile, unless it has none", () => {
+  const appArmorProfile = { type: 'Localhost', localhostProfile: 'web' };
+  const containers = [
+    { name: 'web', securityContext: { appArmorProfile: { type: 'Unconfined' } } },
+  ];
+  const spec = { hostUsers: false, securityContext: { appArmorProfile }, containers };
+  const pod = checkerPod({ spec }, COMMAND);
+  assert.partialDeepStrictEqual(pod, { hostUsers: false, securityContext: { appArmorProfile } });
+  assert.doesNotMatch(JSON.stringify(pod), /Unconfined/);
+});

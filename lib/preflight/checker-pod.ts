@@ -30,9 +30,10 @@ export const CHECKER_LABELS = { 'fleetreload.dev/inject': 'false' };
 
 /**
  * The fields that are copied from the pod. Access to the node, such as hostNetwork and hostPID, is
- * not among them.
+ * not among them. Without `hostUsers`, the root of a user namespace would be the node's root.
  */
 const POD_FIELDS = [
+  'hostUsers',
   'serviceAccountName',
   'imagePullSecrets',
   'nodeSelector',
@@ -143,17 +144,19 @@ function safeVolume(volume: Volume): Volume {
 }
 
 function safeSecurityContext(context: Fields | undefined): Fields {
-  const { seccompProfile, capabilities } = (context ?? {}) as Privileges;
+  const { seccompProfile, appArmorProfile, capabilities } = (context ?? {}) as Privileges;
   const add = capabilities?.add?.filter((name) => BASELINE_CAPABILITIES.has(name)) ?? [];
   return {
     ...pickFields(context ?? {}, SECURITY_FIELDS),
     ...(seccompProfile && seccompProfile.type !== 'Unconfined' && { seccompProfile }),
+    ...(appArmorProfile && appArmorProfile.type !== 'Unconfined' && { appArmorProfile }),
     ...(capabilities && { capabilities: { ...capabilities, add } }),
   };
 }
 
 type Privileges = {
   readonly seccompProfile?: { readonly type?: string };
+  readonly appArmorProfile?: { readonly type?: string };
   readonly capabilities?: { readonly add?: readonly string[] };
 };
 
