@@ -29,7 +29,12 @@ export type Container = {
   readonly lastRunMs?: number;
   /** The container's last exit, even if it is running again. Absent if it has never exited. */
   readonly lastExit?: { readonly at: number; readonly code: number };
+  /** When a resize has ended the container's previous run. Absent once another run has ended. */
+  readonly resizedAt?: number;
 };
+
+/** Our own reason for an exit: see resizes.ts. */
+export const RESIZED = 'Resized';
 
 /** A policy tolerates at most 100 restarts, so there is no need to remember more starts. */
 const MAX_STARTS = 101;
@@ -70,8 +75,8 @@ export function containerOf(
   before: ReadonlyMap<string, Container>,
 ): Container {
   const { name, ready = false, containerID, restartCount = 0 } = status;
-  const state = endedWithNode(status.state) ? undefined : status.state;
-  const lastState = endedWithNode(status.lastState) ? undefined : status.lastState;
+  const state = wasStopped(status.state) ? undefined : status.state;
+  const lastState = wasStopped(status.lastState) ? undefined : status.lastState;
   const bootedAt = findBoot([status]);
   const lastRunMs = runMs(lastState);
   const isRunning = state?.running?.startedAt !== undefined;
@@ -83,7 +88,13 @@ export function containerOf(
     endedAt: endedAt(state, lastState),
     ...(restartCount > 1 && lastRunMs >= 0 && { lastRunMs }),
     ...readLastExit(state?.terminated ?? lastState?.terminated),
+    ...readResize(status),
   };
+}
+
+function readResize({ state, lastState }: ContainerStatus): Pick<Container, 'resizedAt'> {
+  const run = state?.terminated ?? lastState?.terminated;
+  return run?.reason === RESIZED ? { resizedAt: Date.parse(run.finishedAt ?? '') || 0 } : {};
 }
 
 function readLastExit(run: ContainerState['terminated']): Pick<Container, 'lastExit'> {
@@ -100,14 +111,19 @@ function endedWithNode(state: ContainerState | undefined): boolean {
   return reason === 'Unknown' || reason === 'ContainerStatusUnknown';
 }
 
+/** The run did not end by a crash. The container starts like a new one. */
+function wasStopped(state: ContainerState | undefined): boolean {
+  return endedWithNode(state) || state?.terminated?.reason === RESIZED;
+}
+
 /**
- * The first start of these containers after a reboot of their node. Earlier starts are not crashes.
- * Infinity if none has started yet, and 0 if there is no sign of a reboot.
+ * The first start of these containers after a reboot of their node, or after a resize. Earlier
+ * starts are not crashes. Infinity if none has started yet, and 0 if there is no sign of either.
  */
 export function findBoot(statuses: readonly ContainerStatus[]): number {
-  const rebooted = statuses.filter((it) => endedWithNode(it.state) || endedWithNode(it.lastState));
+  const rebooted = statuses.filter((it) => wasStopped(it.state) || wasStopped(it.lastState));
   if (rebooted.length === 0) return 0;
-  const states = rebooted.map(({ state }) => state).filter((state) => !endedWithNode(state));
+  const states = rebooted.map(({ state }) => state).filter((state) => !wasStopped(state));
   return startsOf(states)[0] ?? Infinity;
 }
 

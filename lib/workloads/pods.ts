@@ -29,6 +29,7 @@ import { ownerOf, type PodOwner } from './pod-owner.ts';
 import { type PodProbes, readPodProbes } from './pod-probes.ts';
 import { isSpecTooLarge, outlineSpec } from './pod-size.ts';
 import { containersIn, hasOutsideSecret, type PodSpec, requiredItemsIn } from './pod-spec.ts';
+import { type Resizable, readResizes } from './resizes.ts';
 import { readSidecarShare, type SidecarShare } from './sidecar-share.ts';
 
 /** What the operator keeps of a pod: usually about half a kilobyte. pod-marks.ts has the limits. */
@@ -60,6 +61,7 @@ type PodState = {
   /** The names of the sidecars, if several policies reload the pod. */
   readonly sidecars?: readonly string[];
   readonly sidecarShare?: SidecarShare;
+  readonly resizables?: readonly Resizable[];
   /** See {@link hasOutsideSecret}. */
   readonly hasOutsideSecret?: true;
   /** The app's containers; not the init containers, of which our sidecar is one. */
@@ -108,11 +110,12 @@ export type RawPod = KubeObject & {
  * Returns the part of a pod that the operator caches. `before` is the cached state of the same pod.
  */
 export function stripPod(
-  { metadata, spec: wholeSpec = {}, status = {} }: RawPod,
+  { metadata, spec: wholeSpec = {}, status: reported = {} }: RawPod,
   before?: Pod,
 ): Pod {
   const isTooLarge = isSpecTooLarge(wholeSpec);
   const spec = isTooLarge ? outlineSpec(wholeSpec) : wholeSpec;
+  const { status, ...resizes } = readResizes(spec, reported, before);
   const sidecars = listSidecars(spec);
   const hasSidecar = sidecars.size > 0;
   const controller = controllerUid(metadata.ownerReferences);
@@ -140,6 +143,7 @@ export function stripPod(
     ...(controller !== undefined && { controllerUid: controller }),
     ...describeSidecars(sidecars),
     ...(sidecarShare && { sidecarShare }),
+    ...resizes,
     ...(hasOutsideSecret({ metadata, spec: wholeSpec }) && { hasOutsideSecret: true }),
     containers: readAppContainers(status, new Set([...sidecars, ...added]), before?.containers),
     ...findInitializing(status, sidecars, before?.initializing),
@@ -285,7 +289,7 @@ function readHealth(
   );
   const trouble = isReady ? null : troubleOf(status, endsWithLog, added, listSidecars(spec));
 
-  // After a reboot of its node, a pod starts like a new one. Earlier times no longer count.
+  // After a reboot or a resize, a pod starts like a new one. Earlier times no longer count.
   const statuses = allStatuses(status);
   const nodeBootedAt = findBoot(statuses);
   const isCacheCurrent = (before?.begunAt ?? 0) >= nodeBootedAt;

@@ -203,3 +203,14 @@ for (const [exitAt, restartAt, proof, why] of [
     const { running } = sidecarPod(pod, true, report as never, {}, () => 'r2', undefined);
     assert.equal(running?.proof, proof);
   });
+
+for (const [resizedAt, expected, why] of [
+  [30, { at: 30, proof: 'Booted' }, 'an app that restarts for a resize has booted on its files'],
+  [15, { at: 20, proof: 'Confirmed' }, 'a resize before the reload changes nothing'],
+] as const)
+  test(why, () => {
+    const pod = { unreadySince: null, containers: [{ ...app, resizedAt }] } as unknown as Pod;
+    const report = { running: { at: 20, proof: 'Confirmed' } } as Parameters<typeof sidecarPod>[2];
+    const { running } = sidecarPod(pod, true, report, {}, () => 'r2', undefined);
+    assert.deepEqual(running, { revision: 'r2', ...expected });
+  });

@@ -214,6 +214,9 @@ function readRunning(
   const wasAppDown = running.proof === 'Delivered' && containers.every((it) => wasDownAt(it, at));
   const proof = wasAppDown && containers.length > 0 ? 'Booted' : running.proof;
   const revision = revisionNameOf(running) ?? 'other';
+  // The app starts on these files again, so it gets the time of a start.
+  const resizedAt = containers.reduce((last, it) => Math.max(last, it.resizedAt ?? 0), 0);
+  if (resizedAt > at) return { revision, at: resizedAt, proof: 'Booted' };
   return isServing ? { revision, at, proof, isServing } : { revision, at, proof };
 }
 

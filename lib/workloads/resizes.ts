@@ -1,0 +1,90 @@
+/**
+ * A resize in place restarts a container whose `resizePolicy` says so. Its status then looks like
+ * that of a crash. Only the change of the pod's spec tells them apart, so the cache keeps that.
+ */
+
+import { findTrueCondition } from '../kube/client.ts';
+import {
+  allStatuses,
+  byName,
+  type ContainerState,
+  type ContainerStatus,
+  type PodStatus,
+  RESIZED,
+  startsOf,
+} from './containers.ts';
+import { MAX_CONTAINERS, shortHash } from './pod-marks.ts';
+import { type Container, containersIn, type Referring } from './pod-spec.ts';
+
+/** A container that a resize restarts. */
+export type Resizable = {
+  readonly name: string;
+  /** A digest of the requests and limits whose change restarts it. */
+  readonly size: string;
+  /** The start times of the runs that a resize has ended, or will end. A status shows two runs. */
+  readonly runs: readonly number[];
+};
+
+type Resizes = { readonly resizables?: readonly Resizable[] };
+
+/**
+ * Returns the status, with the reason {@link RESIZED} for each exit that a resize has caused.
+ * `before` is the cached result for the same pod. A usual pod has no `resizables`.
+ */
+export function readResizes(
+  spec: Referring,
+  status: PodStatus,
+  before?: Resizes,
+): Resizes & { readonly status: PodStatus } {
+  const resizables = followResizes(spec, status, before?.resizables);
+  if (resizables.length === 0) return { status };
+  return { status: markResizes(status, resizables), resizables };
+}
+
+function followResizes(
+  spec: Referring,
+  status: PodStatus,
+  before?: readonly Resizable[],
+): readonly Resizable[] {
+  const containers = containersIn(spec).filter((it) => listRestarting(it).length > 0);
+  if (containers.length === 0) return [];
+  const [statuses, known] = [byName(allStatuses(status)), byName(before)];
+  // The node has no room for the new size, so the kubelet restarts nothing yet.
+  const isPending = findTrueCondition('PodResizePending', status.conditions) !== undefined;
+  return containers.slice(0, MAX_CONTAINERS).map((container) => {
+    const { name, resources: { requests, limits } = {} } = container;
+    const amounts = listRestarting(container).map((it) => [requests?.[it], limits?.[it]]);
+    const size = shortHash(JSON.stringify(amounts), 8);
+    const last = known.get(name) ?? { size, runs: [] };
+    const current = startsOf([{ running: statuses.get(name)?.state?.running }]);
+    const others = last.runs.filter((start) => !current.includes(start));
+    if (isPending) return { name, size: 'pending', runs: others };
+    return { name, size, runs: size === last.size ? last.runs : [...others, ...current].slice(-2) };
+  });
+}
+
+function listRestarting({ resizePolicy = [] }: Container): readonly string[] {
+  return resizePolicy.flatMap((it) =>
+    it.restartPolicy === 'RestartContainer' ? (it.resourceName ?? []) : [],
+  );
+}
+
+function markResizes(status: PodStatus, resizables: readonly Resizable[]): PodStatus {
+  const known = byName(resizables);
+  const markContainer = (container: ContainerStatus): ContainerStatus => {
+    const mark = (state: ContainerState = {}): ContainerState => {
+      const { terminated } = state;
+      const isDue = known
+        .get(container.name)
+        ?.runs.includes(Date.parse(terminated?.startedAt ?? ''));
+      const isResized = isDue === true && terminated?.reason !== 'OOMKilled';
+      return isResized ? { terminated: { ...terminated, exitCode: 0, reason: RESIZED } } : state;
+    };
+    return { ...container, state: mark(container.state), lastState: mark(container.lastState) };
+  };
+  return {
+    ...status,
+    initContainerStatuses: (status.initContainerStatuses ?? []).map(markContainer),
+    containerStatuses: (status.containerStatuses ?? []).map(markContainer),
+  };
+}
