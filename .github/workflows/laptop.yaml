@@ -30,7 +30,7 @@ jobs:
       - name: Put the pinned kind and Helm on the PATH
         shell: bash
         run: node_modules/.bin/node hack/install/download.ts kind helm | xargs -n1 dirname >>"$GITHUB_PATH"
-      - run: kind create cluster --wait 3m
+      - run: kind create cluster --wait 3m --image kindest/node:v1.34.3@sha256:08497ee19eace7b4b5348db5c6a1591d7752b164530a36f855cb0f2bdcbadd48
       - run: make install YES=1
       - run: helm test fleet-reload --namespace fleet-reload-system
   # A container with the default capabilities, and without conda, Go or an engine.

@@ -31,6 +31,7 @@ import {
 } from '../doctor/checks.ts';
 import { checkFleet } from '../doctor/fleet.ts';
 import { checkInstallation } from '../doctor/installation.ts';
+import { checkKubelets } from '../doctor/kubelets.ts';
 import { checkLeftBehind } from '../doctor/left-behind.ts';
 import { checkNetworkPolicies } from '../doctor/network-policies.ts';
 import { checkPod } from '../doctor/pod.ts';
@@ -59,6 +60,7 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
     const findings = [
       await checkRights(cluster),
       ...(await checkInstallation(cluster, system)),
+      ...(await checkKubelets(cluster.kube, await listPolicies(cluster).catch(() => []))),
       ...(await checkLeftBehind(cluster)),
       ...(await (pod ? checkNamedPod(cluster, pod) : checkPolicies(cluster))),
       ...(pod ? [] : [await checkProtection(cluster), ...(await checkOtherTools(cluster))]),

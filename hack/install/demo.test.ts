@@ -42,6 +42,12 @@ test('a cluster that does not start leaves its logs, and advice for Podman', asy
   );
 });
 
+test("the demo does not start kind's default node, whose kubelet has a fault with sidecars", async (t) => {
+  const { machine, commands } = aMachine(t, {});
+  await demo(machine);
+  assert.match(commands.join('\n'), /^kind create .*--image=kindest\/node:v1\.34\.\d+@sha256:/m);
+});
+
 test('an old kind is not used, and KIND_IMAGE chooses the node image', async (t) => {
   const outputs = { 'kind version': 'kind v0.20.0 go1.20.4' };
   const { machine, commands } = aMachine(t, { outputs, env: { KIND_IMAGE: 'mirror/node:1' } });

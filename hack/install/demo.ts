@@ -21,7 +21,10 @@ const KIND_ADVICE = `Without root, Podman and Docker need cgroup v2 with delegat
 If the node image cannot be pulled, name another one with KIND_IMAGE.`;
 /** The first version with `kubectl wait --for=create`. */
 const OLDEST_KUBECTL = '1.31';
-/** It starts Kubernetes 1.32. Older versions cannot load images into newer nodes. */
+/** kind 0.31 would start 1.35.0, which has a fault with sidecars: see cli/doctor/kubelets.ts. */
+const NODE_IMAGE =
+  'kindest/node:v1.34.3@sha256:08497ee19eace7b4b5348db5c6a1591d7752b164530a36f855cb0f2bdcbadd48';
+/** Older versions cannot load images into that node. */
 const OLDEST_KIND = '0.27';
 /** The engine may run in a virtual machine, whose architecture is not ours. */
 const ARCHITECTURE_ARGS = {
@@ -49,8 +52,7 @@ async function playOnKind(machine: Machine): Promise<void> {
   // Check again, because the builds can take minutes.
   requireNoDemoCluster(machine);
   // Without --retain, kind deletes a node that fails to start, and its logs.
-  const flags = [name, '--wait=3m', '--retain'];
-  if (env['KIND_IMAGE']) flags.push(`--image=${env['KIND_IMAGE']}`);
+  const flags = [name, '--wait=3m', '--retain', `--image=${env['KIND_IMAGE'] || NODE_IMAGE}`];
   try {
     machine.say('Starting a kind cluster. The first start downloads its node image.');
     withAdvice(KIND_ADVICE, () => machine.runQuietly('kind', 'create', 'cluster', ...flags));
