@@ -63,6 +63,11 @@ const Ready = conditionOf(
 );
 
 const ExternalConfigStatus = z.object({
+  observedGeneration: z
+    .int()
+    .min(0)
+    .optional()
+    .describe('The generation of the spec that this status is based on.'),
   version: z
     .string()
     .max(256)
@@ -103,7 +108,10 @@ export const externalConfigKind: Kind = {
     'An ExternalConfig copies config from an external server, such as Consul, into a ConfigMap or Secret and keeps it up to date.',
   nameMax: 253,
   spec: ExternalConfigSpec.describe('The source and destination of the copy.'),
-  status: ExternalConfigStatus.describe('The result of the most recent copy.'),
+  // Without this default, kstatus would report a new ExternalConfig as ready before its first copy.
+  status: ExternalConfigStatus.default({ observedGeneration: 0 }).describe(
+    'The result of the most recent copy.',
+  ),
   columns: [
     { name: 'Ready', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].status' },
     { name: 'Reason', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].reason' },

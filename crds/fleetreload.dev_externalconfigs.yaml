@@ -1897,7 +1897,14 @@ spec:
             status:
               description: The result of the most recent copy.
               type: object
+              default:
+                observedGeneration: 0
               properties:
+                observedGeneration:
+                  description: The generation of the spec that this status is based on.
+                  type: integer
+                  format: int64
+                  minimum: 0
                 version:
                   description: The version reported by the server, such as a Git commit.
                   type: string

@@ -49,6 +49,7 @@ test('a failing server is polled at most once a second, and the status gives the
   assert.ok(elapsedMs >= 990, `after ${elapsedMs} ms`);
   const [condition] = statuses[0]?.conditions ?? [];
   assert.equal(condition?.status, 'False');
+  assert.equal(statuses[0]?.observedGeneration, 1);
   assert.equal(condition?.reason, 'Unreachable');
 });
 

@@ -283,6 +283,8 @@ export function statusAfter(
     ),
   };
   const patch = {
+    // kstatus reads only this one, and not that of the condition.
+    observedGeneration: ready.observedGeneration,
     conditions: [ready],
     ...(result.kind === 'copied' && contentStatus(result, now)),
   };

@@ -81,7 +81,7 @@ export const ARGO_CD_FILE = `${FOLDER}/argocd-cm.yaml`;
  */
 export function argoCdConfigMap(): string {
   const data = Object.fromEntries([
-    ...['Reload', 'ReloadPolicy', 'ReloadRequest'].map((kind) => [
+    ...['ExternalConfig', 'Reload', 'ReloadPolicy', 'ReloadRequest'].map((kind) => [
       `resource.customizations.health.${GROUP}_${kind}`,
       scriptOf(`${kind}/health.lua`),
     ]),
