@@ -15,6 +15,7 @@ const VERSIONS = {
   etcd: '3.6.5',
   coredns: '1.13.1',
   helm: '4.1.3',
+  helm3: '3.19.0',
   kind: '0.31.0',
 };
 
@@ -102,8 +103,8 @@ function findRelease(program: string, os: string, arch: string): Release | null 
     const url = `https://github.com/coredns/coredns/releases/download/v${version}/coredns_${version}_${os}_${arch}.tgz`;
     return { version, url, checksumUrl: `${url}.sha256`, member: 'coredns' };
   }
-  if (program === 'helm') {
-    const version = VERSIONS.helm;
+  if (program === 'helm' || program === 'helm3') {
+    const version = VERSIONS[program];
     const url = `https://get.helm.sh/helm-v${version}-${os}-${arch}.tar.gz`;
     return { version, url, checksumUrl: `${url}.sha256sum`, member: `${os}-${arch}/helm` };
   }

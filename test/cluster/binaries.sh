@@ -6,17 +6,7 @@
 options "$@"
 
 from_conda() {
-  local prefix=${B%/bin} conda
-  conda=$(type -P micromamba || type -P conda) || stop "neither micromamba nor conda is on the PATH"
-  say "installing from conda-forge: ${CONDA_PACKAGES[*]}"
-  rm -rf "$prefix"
-  # micromamba fails unless it can write to ~/.conda.
-  if ! is_writable "$HOME/.conda"; then
-    [ ! -r "$HOME/.condarc" ] || export CONDARC=${CONDARC:-$HOME/.condarc}
-    HOME=$CACHE
-  fi
-  "$conda" create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "${CONDA_PACKAGES[@]}" 7>&- ||
-    stop "$(basename "$conda") could not install Kubernetes from conda-forge"
+  conda_create "${B%/bin}" "${CONDA_PACKAGES[@]}"
   # etcd 3.4 refuses to start on Arm.
   "$B/etcd" --version >/dev/null || stop "conda-forge's etcd does not run on this machine"
   touch "$B/.complete"

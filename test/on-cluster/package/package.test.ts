@@ -1,6 +1,6 @@
 /**
- * A new user installs Fleet Reload on an empty cluster, and edits a ConfigMap twice. WAY names one
- * of the ways in ways.ts.
+ * A new user installs Fleet Reload on an empty cluster, and edits a ConfigMap twice. Then the user
+ * upgrades with Helm 3, and with Helm 4. WAY names one of the ways in ways.ts.
  */
 
 import assert from 'node:assert/strict';
@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { createCluster } from '../../support/cluster.ts';
+import { findHelm3 } from '../../support/helm-3.ts';
 import { HANG_TIMEOUT, kubectl } from '../../support/kubectl.ts';
 import { followOperator, PATIENT_VALUES, SYSTEM } from '../../support/operator.ts';
 import { configOf, createShop, isPinned, workloadOf } from '../../support/shop.ts';
@@ -22,10 +23,15 @@ test(`the plugin from ${WAY} installs an operator that rolls out a good edit, an
   const folder = mkdtempSync(join(tmpdir(), 'a prefix-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const flags = await (WAYS[WAY] ?? assert.fail(`there is no WAY ${WAY}`))(folder);
+  const [helm3, helm4] = [findHelm3(), process.env['HELM']];
   // The PATH has neither the checkout nor its Node.js.
   const options = {
     cwd: folder,
-    env: { ...process.env, PATH: `${folder}/bin:/usr/bin:/bin` },
+    env: {
+      ...process.env,
+      PATH: `${folder}/bin:/usr/bin:/bin`,
+      HELM: WAY === 'pack' ? helm3 : helm4,
+    },
     maxBuffer: Infinity,
   };
   const program = process.env['KUBECTL'] ?? 'kubectl';
@@ -60,4 +66,16 @@ test(`the plugin from ${WAY} installs an operator that rolls out a good edit, an
   await shop.wait('the bad edit is rolled back', () => shop.status().outcome === 'RolledBack');
   await shop.isWhole(2);
   assert.equal(await shop.versions(), '2,2');
+
+  // The pods stay as they are, so these upgrades take little time.
+  const defaultClass = 'reloadclass/default';
+  await kubectl(['patch', defaultClass, '--type=merge', '-p', '{"spec":{"releaseBudget":"9m"}}']);
+  for (const helm of [helm3, helm4]) {
+    options.env.HELM = helm;
+    assert.match(
+      await reload('install', '--yes', `--timeout=${HANG_TIMEOUT}`, ...flags),
+      /is ready/,
+    );
+    assert.equal(await kubectl(['get', defaultClass, '-o=jsonpath={.spec.releaseBudget}']), '9m');
+  }
 });
