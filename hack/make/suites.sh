@@ -15,7 +15,7 @@ nodes      nodes        cluster   Fill, kill, reboot and drain nodes (ONLY=drain
 platforms  platforms    go        Imitate the rules of OpenShift, AKS and others (ONLY=registry)
 platforms  compat       go        Run the main tests on another Kubernetes (VERSION=1.37.3)
 platforms  conformance  go        Run the workload tests of Kubernetes (ONLY="conformance deployment")
-upgrade    upgrade      cluster   Upgrade the operator, and roll it back, during rollouts (OLDER=v0.1.0)
+upgrade    upgrade      cluster   Upgrade the operator, and roll it back, during rollouts (OLDER=v0.1.0, ONLY=helm)
 package    package      cluster   Install from `npm pack`, from a Git URL, and from the files of a release (ONLY=release)
 attack     attack       cluster   Attack the operator as a tenant, an app and a stranger (ONLY=windows)
 soak       soak         cluster   Run many apps and many edits (ONLY=ten-minutes, MINUTES=…, SEED=…)
@@ -119,7 +119,7 @@ part_nodes() {
 
 # Each file installs the chart itself. ONLY is a part of a file's name.
 part_platforms() {
-  progress 'building kube-router' test/third-party/neighbours/build.sh
+  progress 'building kube-router' test/third-party/neighbours/build.sh ./kube-router
   begin_tests
   trade_memory_for_cpu
   # OpenShift has this plugin on. It demands more rights from a client that changes owner references.
@@ -176,19 +176,23 @@ part_upgrade() {
   git rev-parse --quiet --verify "${OLDER:-}^{commit}" >/dev/null ||
     refuse "OLDER is '${OLDER:-}'. Name the commit to upgrade from: make suite NAME=upgrade OLDER=HEAD~20"
   begin_tests
-  cluster_fresh upgrade
-  local older
+  images
+  local older file
   older=$(mktemp -d)
   on_exit "rm -rf '$older'"
   export OLDER_CHART=$older/charts/fleet-reload
   progress "the images of $OLDER" build_older "$older"
-  node_test test/on-cluster/upgrade/upgrade.test.ts
+  pick_files test/on-cluster/upgrade
+  for file in "${FILES[@]}"; do
+    cluster_fresh upgrade
+    test/cluster/images.sh --name upgrade "$older"/dist/images/*.tar
+    node_test "$file" || failed=1
+  done
 }
 build_older() {
   git archive "$OLDER" | tar -x -C "$1" &&
     sed -i -E 's/^( +tag:).*/\1 older/' "$OLDER_CHART/values.yaml" &&
-    "$1/hack/make/npm.sh" node "$1/hack/images/build.ts" &&
-    test/cluster/images.sh --name upgrade "$1"/dist/images/*.tar
+    "$1/hack/make/npm.sh" node "$1/hack/images/build.ts"
 }
 
 # Each way to install gets a new cluster. The ways git and release use the last commit.

@@ -43,7 +43,7 @@ S
     await tinyproxy curl -s "http://$NODE:3128"
     ;;
   kube-router)
-    tools=$("$NEIGHBOURS/build.sh" | tail -n 1)
+    tools=$("$NEIGHBOURS/build.sh" ./kube-router | tail -n 1)
     run kube-router "$tools/kube-router" node-1 "$SERVICES"
     await kube-router "$D/in" iptables -S KUBE-ROUTER-FORWARD
     ;;
