@@ -94,7 +94,7 @@ export function createRoleBinder(
     if (step === 'create') return await createBinding(role, namespace);
     if (step === 'revoke' && isOwnRole)
       await deleteLeftoverSecrets(namespace, shouldBeBound, context).catch((error: unknown) => {
-        // A refused cleanup must not keep the right alive.
+        // The RoleBinding is deleted even if the API server refuses this cleanup.
         if (!isRefused(error)) throw error;
       });
     const path = pathOf(ROLE_BINDINGS, { namespace, name: role.name });

@@ -32,7 +32,10 @@ export function findLargeEdit({ listed, stored }: Readings): RevisionContent | n
   return isPending && neededVolumeMib(files) > volumeSizeMib(0) ? reading.revision : null;
 }
 
-/** A template that Kubernetes is already rolling out takes no edit along. */
+/**
+ * Whether a new template waits for us. If Kubernetes is already rolling it out, the edit cannot
+ * join it.
+ */
 function awaitsRelease(owner: Owner): boolean {
   const [newest] = owner.templates;
   const isLeftToKubernetes = newest?.hasPods && (newest.bound?.role ?? 'rest') === 'rest';

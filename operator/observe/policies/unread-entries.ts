@@ -51,7 +51,10 @@ export function createUnreadEntries({ listPolicies, fleetLabelsOf, classOf, now 
     },
   };
 
-  /** At most one entry. A policy without a record has not told yet what it reads. */
+  /**
+   * The first entry of `fleet.sources` that no member reads. Empty until some member has recorded
+   * its sources.
+   */
   function findUnread(name: string, members: readonly ReloadPolicy[]): readonly string[] {
     const listed = readMembership({ name, stage: '' }, classOf)?.rules?.sources ?? [];
     const records = members.flatMap(({ status }) => status?.memory?.fleet ?? []);
