@@ -9,6 +9,8 @@ cd "$ROOT"
 start_job shell hack/make/shell.sh
 packages
 start_job audit node hack/release/audit.ts
+# The product must compile without its tests. This runs beside the generators, which use one core.
+start_job source tsc --project tsconfig.source.json
 step() {
   echo "── $*"
   "$@"
@@ -29,7 +31,8 @@ step tsc --project cli/dashboard/tsconfig.page.json
 step oxlint --type-aware
 step knip --no-progress
 step biome check
-echo "── shellcheck, shfmt and the audit"
+echo "── the types of the source without its tests, shellcheck, shfmt and the audit"
+finish_job source
 finish_job shell
 finish_job audit
 echo "── static: $(passed $SECONDS)"
