@@ -23,6 +23,7 @@ const LAYERS = [
   ...subfolders('sidecar', 'log state files reads handles decide link runtime'),
   'sidecar',
   'external',
+  'cli/dashboard/page',
   ...subfolders(
     'cli',
     'terminal install cluster manifests preview show actions migrate doctor commands dashboard',

@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Option } from 'commander';
 import { isKube } from '../../lib/kube/errors.ts';
+import { sayFirstNames } from '../../lib/model/first-names.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Problem } from '../../lib/text/problem.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -33,7 +34,7 @@ import {
 } from '../manifests/files.ts';
 import { groupChanges, viewGroups } from '../show/change-groups.ts';
 import { isAlarming, rankState } from '../show/change-progress.ts';
-import { renderGroups, sayFirstNames } from '../show/change-table.ts';
+import { renderGroups } from '../show/change-table.ts';
 import { renderFailure } from '../show/failure.ts';
 import { buildPolicyTree } from '../show/policy-tree.ts';
 import {

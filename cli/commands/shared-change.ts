@@ -7,6 +7,7 @@ import { Option } from 'commander';
 import pLimit from 'p-limit';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
+import { sayFirstNames } from '../../lib/model/first-names.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { chooseStep, type GroupStep, type GroupVerb } from '../actions/group-steps.ts';
 import { mayCreateRequests, requestRevision } from '../actions/request.ts';
@@ -21,7 +22,7 @@ import {
   selectChange,
 } from '../show/change-address.ts';
 import { groupChanges, viewGroups } from '../show/change-groups.ts';
-import { renderGroups, sayFirstNames } from '../show/change-table.ts';
+import { renderGroups } from '../show/change-table.ts';
 import { type Format, renderStructured } from '../show/screen.ts';
 import { describeError, done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import type { ClusterCall } from './command.ts';

@@ -2,6 +2,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
+import { sayFirstNames } from '../../lib/model/first-names.ts';
 import { readsListed } from '../../lib/model/fleet.ts';
 import { readFleetLabels, readMembership } from '../../lib/policy/fleet-membership.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -9,7 +10,6 @@ import { listPolicies } from '../cluster/objects.ts';
 import { getNamespace } from '../cluster/operators.ts';
 import { readNamespaces } from '../cluster/service-state.ts';
 import { findSurroundings, listClasses } from '../preview/label.ts';
-import { sayFirstNames } from '../show/change-table.ts';
 import { type Finding, passed, undecided } from './checks.ts';
 
 /** A user who may not list all policies learns only about the own namespace. */

@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { DEFAULT_SCHEMA, dump, FAILSAFE_SCHEMA } from 'js-yaml';
-import { isObject, parseJson } from '../../lib/text/json.ts';
+import { isMap, isObject, parseJson } from '../../lib/text/json.ts';
 import { parseYaml, scalarType, UNKNOWN_TAGS } from '../../lib/text/yaml.ts';
 
 const TRUE = /^(?:[yY]|[yY]es|YES|[oO]n|ON|[tT]rue|TRUE)$/;
@@ -141,7 +141,7 @@ function toApplied(value: unknown): unknown {
 }
 
 function addFields(fields: Map<string, unknown>, map: unknown): void {
-  if (!isObject(map) || Array.isArray(map)) throw new Error('<< needs a map, or a list of maps');
+  if (!isMap(map)) throw new Error('<< needs a map, or a list of maps');
   const entries = Object.entries(map);
   // JavaScript moves a key such as `8080` to the front. It usually stands below `<<`.
   for (const [key, value] of [...entries, ...entries.filter(([it]) => /^\d+$/.test(it))]) {

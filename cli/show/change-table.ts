@@ -1,5 +1,6 @@
 /** Renders the shared changes of fleets for the terminal, one table for each. */
 
+import { sayFirstNames } from '../../lib/model/first-names.ts';
 import type { Millis } from '../../lib/model/policy.ts';
 import { cut } from '../../lib/text/cut.ts';
 import type { Cell, GroupView } from './change-groups.ts';
@@ -7,7 +8,6 @@ import { isAlarming } from './change-progress.ts';
 import { formatDuration, renderTable } from './screen.ts';
 
 const MAX_GROUPS = 5;
-const MAX_NAMES = 3;
 const MAX_WHY = 200;
 
 /** Unless `wide` is set, the length does not grow with the number of namespaces. */
@@ -72,9 +72,4 @@ function sayWhy([first, ...others]: readonly Cell[]): string {
   if (first === undefined) return '';
   const isCommon = others.every(({ why }) => why === first.why);
   return isCommon ? first.why : `${first.reason}, for example in ${first.namespace}: ${first.why}`;
-}
-
-export function sayFirstNames(names: readonly string[]): string {
-  const more = names.length - MAX_NAMES;
-  return names.slice(0, MAX_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }

@@ -94,21 +94,7 @@ export function renderTable(
   return joinLines(cells.map((row) => renderRow(row).trimEnd()));
 }
 
-const UNITS = [
-  ['d', 86_400_000],
-  ['h', 3_600_000],
-  ['m', 60_000],
-] as const;
-
-/**
- * Formats a duration as kubectl does: `42s`, `10m`, `3h`, `12d`. A negative duration, from clock
- * skew, is `0s`.
- */
-export function formatDuration(ms: number): string {
-  // A unit above seconds is used from 2 on: 90 seconds are `90s`, and 120 seconds are `2m`.
-  const [unit, length] = UNITS.find(([, length]) => ms >= 2 * length) ?? ['s', 1000];
-  return `${Math.max(0, Math.floor(ms / length))}${unit}`;
-}
+export { duration as formatDuration } from '../dashboard/page/words.mjs';
 
 /** A part of a line: plain text, or [colour, text]. */
 export type Piece = string | readonly [Colour, string];

@@ -26,7 +26,7 @@ import {
   mayReplacePods,
   takesNoPods,
 } from '../inject/claim.ts';
-import { isObject } from '../text/json.ts';
+import { isMap, isObject } from '../text/json.ts';
 import { isOtherOwner } from '../workloads/pod-owner.ts';
 import type { WorkloadId } from '../workloads/workload-id.ts';
 import {
@@ -173,7 +173,7 @@ function planUpdate(
 
 /** A merge patch that turns `before` into `after`. It has a null for each field that goes. */
 function replacingPatch(before: unknown, after: unknown): unknown {
-  if (!isObject(before) || !isObject(after) || Array.isArray(after)) return after ?? null;
+  if (!isObject(before) || !isMap(after)) return after ?? null;
   const keys = Object.keys({ ...before, ...after });
   return Object.fromEntries(keys.map((key) => [key, replacingPatch(before[key], after[key])]));
 }

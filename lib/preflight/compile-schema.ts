@@ -12,7 +12,7 @@ import {
   validate,
 } from '@cfworker/json-schema';
 import { z } from 'zod';
-import { isObject } from '../text/json.ts';
+import { isMap, isObject } from '../text/json.ts';
 import { Problem } from '../text/problem.ts';
 
 export type CompiledSchema = {
@@ -137,7 +137,7 @@ export function compileSchema(written: object): CompiledSchema | Problem {
 }
 
 function addToIndex(value: unknown, parent: Place, index: Index, draft: SchemaDraft): void {
-  if (!isObject(value) || Array.isArray(value) || index.places.has(value)) return;
+  if (!isMap(value) || index.places.has(value)) return;
   const schema: Schema = value;
   const name = (uri: string) => index.named.has(uri) || index.named.set(uri, schema);
   let { base } = parent;
@@ -207,7 +207,7 @@ function findTarget(reference: string, place: Place, { index, draft }: Linking):
   const isPointer = fragment === '' || fragment.startsWith('/');
   const atPointer = isPointer ? followPointer(document, fragment) : undefined;
   const target = atPointer ?? index.named.get(`${resource}#${fragment}`);
-  if (typeof target !== 'boolean' && (!isObject(target) || Array.isArray(target)))
+  if (typeof target !== 'boolean' && !isMap(target))
     throw new Error(
       `Unresolved $ref "${reference}": the schema must contain all that it refers to`,
     );

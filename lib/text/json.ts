@@ -16,6 +16,11 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === 'object' && value !== null;
 }
 
+/** Whether a parsed value is an object with keys, and not a list. */
+export function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
+  return isObject(value) && !Array.isArray(value);
+}
+
 /** A copy of the object with only these fields. A field that is undefined is left out. */
 export function pickFields<T extends object, const Field extends keyof T>(
   from: T,

@@ -5,7 +5,7 @@ import jsonPatch, { type Operation } from 'fast-json-patch';
 import { z } from 'zod';
 import { PROBE_ANSWER, PROBE_LABEL, type ProbeTarget } from '../../lib/access/webhook-probe.ts';
 import { cut } from '../../lib/text/cut.ts';
-import { parseJson } from '../../lib/text/json.ts';
+import { isMap, parseJson } from '../../lib/text/json.ts';
 import { Problem } from '../../lib/text/problem.ts';
 
 /** The fields of an AdmissionReview that the webhook uses. The pod is as it was sent. */
@@ -25,7 +25,7 @@ const KIND = 'AdmissionReview';
  * `z.array` would create an issue for each wrong element, and an attacker can send a hundred
  * thousand.
  */
-const Containers = z.custom((value) => Array.isArray(value) && value.every(isObject));
+const Containers = z.custom((value) => Array.isArray(value) && value.every(isMap));
 
 const Review = z.object({
   apiVersion: z.literal(API_VERSION),
@@ -146,7 +146,7 @@ export function patchOf(before: object, after: object): readonly Operation[] {
  * `compare` replaces such a field as a whole.
  */
 function blankChangedFields(before: unknown, after: unknown, depth: number): unknown {
-  if (depth === 0 || !isObject(before) || !isObject(after))
+  if (depth === 0 || !isMap(before) || !isMap(after))
     return isDeepStrictEqual(before, after) ? before : Number.NaN;
   return Object.fromEntries(
     Object.entries(before).map(([key, value]) => [
@@ -154,10 +154,6 @@ function blankChangedFields(before: unknown, after: unknown, depth: number): unk
       blankChangedFields(value, after[key], depth - 1),
     ]),
   );
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 export type ReviewReply = { readonly status: 200 | 400 | 500; readonly body: string };

@@ -6,7 +6,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import type { SourcePath } from '../../lib/protocol/protocol.ts';
-import { isObject, parseJson } from '../../lib/text/json.ts';
+import { isMap, parseJson } from '../../lib/text/json.ts';
 import { MAX_DEPTH } from './folder.ts';
 import { findKeyError, type Item, type Volume, type VolumeSource } from './layout.ts';
 
@@ -115,8 +115,7 @@ function parseMode(mode: unknown, where: string): number | null {
 }
 
 function requireObject(value: unknown, what: string): Record<string, unknown> {
-  if (!isObject(value) || Array.isArray(value))
-    throw invalidVolumes(`${what} is ${describeValue(value)}`);
+  if (!isMap(value)) throw invalidVolumes(`${what} is ${describeValue(value)}`);
   return value;
 }
 

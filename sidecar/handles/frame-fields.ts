@@ -6,13 +6,13 @@
 import { type Expect, LOGINS, type OAuth2, SCHEMES } from '../../crds/access.ts';
 import { ANY_2XX } from '../../lib/http/expect.ts';
 import type { Access, MountedKey, PodCommand, SourcePath } from '../../lib/protocol/protocol.ts';
-import { isObject } from '../../lib/text/json.ts';
+import { isMap } from '../../lib/text/json.ts';
 import { isSourcePath } from '../files/read-volumes.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
 export function object(value: unknown, name: string): Fields {
-  if (!isObject(value) || Array.isArray(value)) throw new Error(`${name} is not an object`);
+  if (!isMap(value)) throw new Error(`${name} is not an object`);
   return value;
 }
 

@@ -6,10 +6,12 @@ const UNITS = [
 ];
 
 /**
- * Formats a duration as kubectl does: `42s`, `10m`, `3h`.
+ * Formats a duration as kubectl does: `42s`, `10m`, `3h`, `12d`. A negative duration, from clock
+ * skew, is `0s`. The plugin's commands import this function, too.
  * @param {number} ms
  */
 export function duration(ms) {
+  // A unit above seconds is used from 2 on: 90 seconds are `90s`, and 120 seconds are `2m`.
   const [unit, length] = UNITS.find(([, length]) => ms >= 2 * length) ?? ['s', 1000];
   return `${Math.max(0, Math.floor(ms / length))}${unit}`;
 }

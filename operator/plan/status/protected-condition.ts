@@ -4,12 +4,13 @@
  */
 
 import { DELIVERY_REASONS, sayHowToUndoLive } from '../../../lib/model/delivery.ts';
+import { sayNames } from '../../../lib/model/first-names.ts';
 import type { Condition } from '../../../lib/model/public-status.ts';
 import { codeOf, sayReasons } from '../../../lib/model/reasons.ts';
 import type { Progress, Reason } from '../../../lib/model/situation.ts';
 import { isLongBacklog } from '../holds/index.ts';
 import type { StatusFacts } from './check-phase.ts';
-import { firstThree, isMadeLive, isUnprotected, type StatusInput } from './protection-gaps.ts';
+import { isMadeLive, isUnprotected, type StatusInput } from './protection-gaps.ts';
 
 export function sayProtection({ gaps, input, progress }: StatusFacts): Condition {
   const [gap] = gaps;
@@ -37,7 +38,7 @@ function sideNotes(input: StatusInput): readonly string[] {
   }
   if (oftenChanged.length > 0) {
     const remedy = 'let the policy name its sources without it, or set trigger.minInterval';
-    notes.push(`${firstThree(oftenChanged)} changed more than 20 times within an hour: ${remedy}`);
+    notes.push(`${sayNames(oftenChanged)} changed more than 20 times within an hour: ${remedy}`);
   }
   return [...notes, ...(input.autoscaling ?? []).slice(0, 1), ...warnings.slice(0, 1)];
 }

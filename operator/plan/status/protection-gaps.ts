@@ -12,6 +12,7 @@ import {
   SIDECAR_OBSTACLES,
   type SourceDelivery,
 } from '../../../lib/model/delivery.ts';
+import { sayNames } from '../../../lib/model/first-names.ts';
 import type { Finding } from '../../../lib/model/public-status.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
@@ -179,7 +180,7 @@ function findLeftoverPins(pods: readonly TargetPod[], input: StatusInput): reado
     input.leftoverPins?.has(uid) || (isAllLive && pin?.isLeftover && !pin.needsUnpin);
   const pinned = sortedNames(pods.filter(missesEdits));
   if (pinned.length === 0) return [];
-  const text = `no edit reaches pods that are still pinned (${firstThree(pinned)}): delete them when a restart is safe`;
+  const text = `no edit reaches pods that are still pinned (${sayNames(pinned)}): delete them when a restart is safe`;
   return [{ reason: 'PinLeftOver', text }];
 }
 
@@ -248,7 +249,7 @@ function findUnknownStrategies({ workloads }: Situation): readonly Gap[] {
     .filter(({ ownPace }) => ownPace === 'UnknownStrategy')
     .map(({ name }) => name);
   if (names.length === 0) return [];
-  const text = `new templates have no waves, because Fleet Reload does not know the update strategy of ${firstThree(names)}`;
+  const text = `new templates have no waves, because Fleet Reload does not know the update strategy of ${sayNames(names)}`;
   return [{ reason: 'UnknownStrategy', text }];
 }
 
@@ -301,7 +302,7 @@ function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: StatusInput)
 
 function findUnseenSecrets({ unseen }: StatusInput): readonly Gap[] {
   if (unseen.length === 0) return [];
-  const text = `the operator may not see these Secrets: ${firstThree(unseen)}. Label the namespace and switch the chart's value secrets.enabled on, or name the other sources in spec.sources`;
+  const text = `the operator may not see these Secrets: ${sayNames(unseen)}. Label the namespace and switch the chart's value secrets.enabled on, or name the other sources in spec.sources`;
   return [{ reason: 'SecretsUnseen', text }];
 }
 
@@ -330,7 +331,7 @@ function findUnpinnedDetached(
     .filter(({ uid }) => workloads.some(({ detached }) => detached.includes(uid)))
     .map(({ name }) => name);
   if (names.length === 0) return [];
-  const text = `pods read the live objects until their successors are Ready (${firstThree(names)})`;
+  const text = `pods read the live objects until their successors are Ready (${sayNames(names)})`;
   return [{ reason: 'PodsUnpinned', text }];
 }
 
@@ -352,15 +353,11 @@ function sayPods(
   problem: string,
   remedy: Advice,
 ): readonly Gap[] {
-  const names = firstThree(sortedNames(affected));
+  const names = sayNames(sortedNames(affected));
   const text = `${affected.length} of ${all.length} pods ${problem} (${names}): ${remedy.text}`;
   return affected.length === 0 ? [] : [{ reason, ...remedy, text }];
 }
 
 function sortedNames(pods: readonly TargetPod[]): readonly string[] {
   return pods.map(({ name }) => name).toSorted();
-}
-
-export function firstThree(names: readonly string[]): string {
-  return `${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''}`;
 }
