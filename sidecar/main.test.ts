@@ -15,6 +15,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { build } from 'esbuild';
 import type { Ack, Assign } from '../lib/protocol/protocol.ts';
+import type { Reads } from '../lib/protocol/reads.ts';
 import { until } from '../test/support/until.ts';
 import { TIMEOUT_MS as BOOT_TIMEOUT_MS } from './runtime/boot.ts';
 import type { App } from './testing/app.ts';
@@ -56,6 +57,21 @@ test('a pod boots on the assignment, reloads a good one, and goes back from a ba
   assert.equal(app.told().length, 4);
   await sidecar.kill('SIGTERM');
   assert.equal(sidecar.process.exitCode, 0);
+});
+
+test('the report of what the app has read goes to an operator that asks for it', async (t) => {
+  const { pod } = await aRunningPod(t);
+  const edit = { 'configmaps/web': { 'app.conf': 'two\n', '404.html': 'gone' } };
+  const { content } = await assign(pod, edit, {
+    epoch: [1, 2],
+    attempt: '2.1',
+    watchReadsMs: 1000,
+  });
+  const statesIn = (reads: Reads | undefined) => reads?.files.map((it) => `${it.file} ${it.state}`);
+  const expected = ['configmaps/web/404.html Unknown', 'configmaps/web/app.conf Read'];
+  let reads = await pod.operator.next('reads');
+  while (reads.content !== content) reads = await pod.operator.next('reads');
+  assert.deepEqual(statesIn(reads), expected);
 });
 
 test('5,000 files of 1 MiB in total are announced in a list, and an edit transfers only the changed file', async (t) => {

@@ -382,7 +382,7 @@ async function answerGateQuestion(
  */
 function logAck({ revision, attempt, outcome, tookMs }: Ack, reads: ReadWatcher, log: Log): void {
   if (outcome.kind === 'applied') {
-    const isUnread = reads.report()?.files.some(({ state }) => state === 'Unread');
+    const isUnread = reads.report()?.files.some((it) => it.state === 'Unread' && !it.isEarlier);
     const proof = isUnread && outcome.proof === 'Confirmed' ? 'Delivered' : outcome.proof;
     log('info', 'applied', { event: 'Applied', revision, attempt, proof, tookMs });
   } else

@@ -25,7 +25,8 @@ export type Ledger = {
   readonly reload: Reload | null;
   /** The files of `startReads` that the app has skipped in a reload, and not read since. */
   readonly startOnly: readonly string[];
-  readonly isBlind: boolean;
+  /** When the sidecar had no inotify. Without the reads of the start, nothing is ever known. */
+  readonly blind: 'atStart' | 'lastTime' | null;
 };
 
 type Change = {
@@ -62,7 +63,7 @@ export function nameOf({ source, key }: Pick<FileEntry, 'source' | 'key'>): stri
 
 /** The app may start now. */
 export function beginLedger(content: string, now: number): Ledger {
-  const empty = { startReads: {}, changes: {}, reload: null, startOnly: [], isBlind: false };
+  const empty = { startReads: {}, changes: {}, reload: null, startOnly: [], blind: null };
   return { ...empty, content, startEndsAt: now + MAX_START_MS };
 }
 
@@ -200,7 +201,7 @@ export function toReport(ledger: Ledger, now: number): Reads {
       .slice(0, MAX_REPORTED_FILES),
     ...(areAllRead && { readAgoMs: now - Math.max(...readTimes) }),
     startOnly: ledger.startOnly.toSorted().slice(0, MAX_REPORTED_FILES),
-    ...(ledger.isBlind && { isBlind: true }),
+    ...(ledger.blind !== null && { isBlind: true }),
   };
 }
 

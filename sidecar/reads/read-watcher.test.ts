@@ -19,8 +19,9 @@ function aStartedApp(t: TestContext, { alone = [] as string[], hasInotify = true
   ]);
   const clock = { now: 0 };
   const instances = new Set<object>();
+  const node = { hasInotify };
   const open = () => {
-    const inotify = hasInotify ? openInotify() : null;
+    const inotify = node.hasInotify ? openInotify() : null;
     if (inotify === null) return null;
     instances.add(inotify);
     return { ...inotify, close: () => instances.delete(inotify) && inotify.close() };
@@ -48,6 +49,7 @@ function aStartedApp(t: TestContext, { alone = [] as string[], hasInotify = true
   });
   return {
     clock,
+    node,
     read,
     pathOf,
     report,
@@ -209,3 +211,14 @@ test('without inotify the files are swapped, and nothing is known', (t) => {
   assert.deepEqual(app.read('main.conf'), ['b']);
   assert.deepEqual([app.states(), app.report().isBlind], [['main.conf Unknown'], true]);
 });
+
+for (const hasInotify of [true, false])
+  test(`a sidecar is blind for good only if it lacked inotify at the start (it had it: ${hasInotify})`, (t) => {
+    const app = aReadyApp(t, { hasInotify });
+    app.node.hasInotify = false;
+    app.edit({ hosts: 'b' });
+    assert.equal(app.report().isBlind, true);
+    app.node.hasInotify = true;
+    app.edit({ hosts: 'c' });
+    assert.equal(app.report().isBlind, hasInotify ? undefined : true);
+  });

@@ -87,7 +87,9 @@ export function createReadWatcher(dependencies: Dependencies) {
     const isWanted = (name: string) =>
       awaited.has(name) || (startEndsAt !== null && !(name in startReads));
     const { unwatched, isBlind } = watches.add(shown, isWanted);
-    ledger = { ...afterReads(ledger, unwatched, 'doubtful'), isBlind };
+    ledger = afterReads(ledger, unwatched, 'doubtful');
+    const when = startEndsAt === null ? 'lastTime' : 'atStart';
+    if (ledger.blind !== 'atStart') ledger = { ...ledger, blind: isBlind ? when : null };
   };
   const save = (): void => {
     if (ledger === saved) return;
