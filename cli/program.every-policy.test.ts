@@ -86,7 +86,7 @@ const CASES: readonly (readonly [
 ])[] = [
   ['get -o wide', underWay, /^NAME .*\nweb +Progressing .* 2\/3 /, /^NAME .*\nweb /],
   ['get web', underWay, /^web +Progressing/, /^web +not reconciled yet/],
-  ['diff web', underWay, /^web: from 3f2a\w+ to 9c01/, /^revision \w+ is no longer kept/],
+  ['diff web', underWay, /^web: from 3f2a\w+ to 9c01/, /^revision \w+ is no longer kept/m],
   [
     'retry web --reason mended',
     atRest,

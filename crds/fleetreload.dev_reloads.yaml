@@ -161,9 +161,29 @@ spec:
                   type: string
                   maxLength: 253
                 changedBy:
-                  description: The field manager that edited the source, such as kubectl-client-side-apply.
+                  description: The field manager that edited the source or the pod template, such as kubectl-client-side-apply. It names a tool, and not a person.
                   type: string
                   maxLength: 253
+                helm:
+                  description: The Helm release that made the change.
+                  type: object
+                  required:
+                    - release
+                  properties:
+                    release:
+                      description: The name of the release.
+                      type: string
+                      maxLength: 253
+                    revision:
+                      description: The revision that made the change. Absent if the operator cannot read it.
+                      type: integer
+                      format: int64
+                      minimum: 1
+                    serving:
+                      description: The revision that the pods ran when the rollout started, if it is known.
+                      type: integer
+                      format: int64
+                      minimum: 1
                 reason:
                   description: Why the rollout was started, such as "the sources changed".
                   type: string
@@ -238,6 +258,32 @@ spec:
                   description: An explanation of the outcome, or of what the rollout is waiting for.
                   type: string
                   maxLength: 512
+                explanation:
+                  description: The end of the rollout as notifications report it. Absent if it was superseded.
+                  type: object
+                  required:
+                    - what
+                  properties:
+                    what:
+                      description: What happened.
+                      type: string
+                      maxLength: 512
+                    why:
+                      description: The cause of a failure.
+                      type: string
+                      maxLength: 512
+                    next:
+                      description: The step that was advised.
+                      type: string
+                      maxLength: 512
+                    details:
+                      description: Further facts, one sentence each.
+                      type: array
+                      maxItems: 6
+                      items:
+                        type: string
+                        maxLength: 512
+                      x-kubernetes-list-type: atomic
                 change:
                   description: The value of the policy's spec.change, if it was set after the rollout started. Takes precedence over spec.change.
                   type: string
@@ -467,6 +513,10 @@ spec:
                     properties:
                       name:
                         description: The name of the ReplicaSet or ControllerRevision, such as web-5d9c7b.
+                        type: string
+                        maxLength: 253
+                      from:
+                        description: The name of the template that was serving before.
                         type: string
                         maxLength: 253
                   x-kubernetes-list-type: atomic

@@ -60,7 +60,25 @@ export const ReloadSpec = ruled(
       .string()
       .max(253)
       .optional()
-      .describe('The field manager that edited the source, such as kubectl-client-side-apply.'),
+      .describe(
+        'The field manager that edited the source or the pod template, such as kubectl-client-side-apply. It names a tool, and not a person.',
+      ),
+    helm: z
+      .object({
+        release: z.string().max(253).describe('The name of the release.'),
+        revision: z
+          .int()
+          .min(1)
+          .optional()
+          .describe('The revision that made the change. Absent if the operator cannot read it.'),
+        serving: z
+          .int()
+          .min(1)
+          .optional()
+          .describe('The revision that the pods ran when the rollout started, if it is known.'),
+      })
+      .optional()
+      .describe('The Helm release that made the change.'),
     reason: messageField(MESSAGE_MAX).describe(
       'Why the rollout was started, such as "the sources changed".',
     ),
@@ -104,7 +122,14 @@ const Template = z.object({
     .string()
     .max(253)
     .describe('The name of the ReplicaSet or ControllerRevision, such as web-5d9c7b.'),
+  from: z
+    .string()
+    .max(253)
+    .optional()
+    .describe('The name of the template that was serving before.'),
 });
+
+export const DETAILS_MAX = 6;
 
 const Condition = conditionOf(
   z
@@ -127,6 +152,19 @@ export const ReloadStatus = z.object({
   message: messageField(MESSAGE_MAX)
     .optional()
     .describe('An explanation of the outcome, or of what the rollout is waiting for.'),
+  explanation: z
+    .object({
+      what: messageField(MESSAGE_MAX).describe('What happened.'),
+      why: messageField(MESSAGE_MAX).optional().describe('The cause of a failure.'),
+      next: messageField(MESSAGE_MAX).optional().describe('The step that was advised.'),
+      details: z
+        .array(messageField(MESSAGE_MAX))
+        .max(DETAILS_MAX)
+        .optional()
+        .describe('Further facts, one sentence each.'),
+    })
+    .optional()
+    .describe('The end of the rollout as notifications report it. Absent if it was superseded.'),
   change: changeName
     .optional()
     .describe(

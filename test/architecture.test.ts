@@ -155,6 +155,9 @@ test('a unit test is named after its source file: swap.test.ts, or swap.TOPIC.te
  * codes.
  */
 const SHOWS_STATUS = [
+  'lib/policy/explain.ts',
+  'lib/policy/next-step.ts',
+  'lib/policy/statements.ts',
   'lib/policy/policy-status.ts',
   'lib/policy/protection.ts',
   'operator/act/record.ts',

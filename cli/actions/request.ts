@@ -128,11 +128,17 @@ export function describeNoRollout({ metadata: { name }, status }: ReloadPolicy):
     : `${name} has had no rollout yet`;
 }
 
-/** The holds that remain after an approval, such as `paused by admin`. Null if there are none. */
-export function describeRemainingHolds({ status }: ReloadPolicy): string | null {
+/**
+ * The holds that no approval or promotion ends, such as `paused by admin`. Null if there are none.
+ */
+export function describeRemainingHolds(
+  { status }: ReloadPolicy,
+  { except = '' } = {},
+): string | null {
   const holds = (status?.reasons ?? [])
     .flatMap((it) => readReason(it) ?? [])
-    .filter((it) => traitsOf(it)?.kind === 'stop');
+    .filter((it) => it.reason !== except)
+    .filter((it) => traitsOf(it)?.kind === 'stop' || traitsOf(it)?.kind === 'fleetStop');
   return holds.length === 0 ? null : sayReasons(holds);
 }
 

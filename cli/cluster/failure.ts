@@ -1,78 +1,87 @@
 /**
- * Collects the details that `kubectl reload get` and `wait` print after a failure: the app's own
- * error, and how to revert the change with the tool that made it, such as Helm or Argo CD.
+ * Reads the evidence that the status of a failed policy lacks, with the user's own rights: the
+ * app's error, and the tool that made the change. lib/policy/explain.ts makes the words.
  */
 
 import type { CoreV1Event } from '@kubernetes/client-node';
 import { targetContainer } from '../../crds/handles/handle.ts';
-import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 import type { ApiJson } from '../../lib/kube/api-types.ts';
-import { type Metadata, pathOf } from '../../lib/kube/client.ts';
+import { pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { isByPerson } from '../../lib/model/reasons.ts';
 import { decryptLog, type EncryptedLog } from '../../lib/policy/encrypted-log.ts';
+import {
+  type Evidence,
+  type Explanation,
+  explain,
+  isCauseInLog,
+} from '../../lib/policy/explain.ts';
+import { readChange } from '../../lib/policy/last-edit.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import { hasOldCommands, hasUnusableHandle } from '../../lib/policy/protection.ts';
-import { kinds } from '../../lib/sources/source-kinds.ts';
+import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
-import { type AppLog, readFailedLog } from '../../lib/workloads/pod-log.ts';
-import { isOtherOwner } from '../../lib/workloads/pod-owner.ts';
+import { type AppLog, findCauseLine, readFailedLog } from '../../lib/workloads/pod-log.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import { describeError } from '../terminal/outcome.ts';
 import { type Cluster, listAll } from './cluster.ts';
 import { findReload } from './objects.ts';
 import { isReady, listPods } from './pods.ts';
-import { findWorkload, formatWorkload, HELM_RELEASE } from './workloads.ts';
 
-export type Failure = {
-  /** A Problem says why the user does not get the log. */
-  readonly log: AppLog | Problem | null;
-  /** Why the kubelet could not mount a volume of the failed pod, such as a missing key. */
-  readonly mountError: string | null;
-  readonly nextStep: string;
+/** `log` is null unless the user may read it. */
+export type ReadExplanation = Explanation & { readonly log: AppLog | null };
+
+type ReadOptions = Pick<Evidence, 'isOnPage'> & {
+  /** The output may reach people who have no right to the pod's log, as in a pipeline. */
+  readonly hidesLog?: boolean;
 };
 
 const KUBELET_LAG_MS = 10_000;
 
-/** A revert would bring back a value that may have leaked. */
-const AFTER_REVOCATION = 'fix the change, but do not revert the Secret: its old value is revoked';
-
-/**
- * Returns null unless an edit has failed, pods are failing, or a pod cannot mount its config.
- * Details that the user has no right to read are left out.
- */
-export async function readFailure(cluster: Cluster, policy: ReloadPolicy): Promise<Failure | null> {
+/** Details that the user has no right to read are left out. */
+export async function readExplanation(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+  { isOnPage, hidesLog = false }: ReadOptions = {},
+): Promise<ReadExplanation> {
   const { phase, conditions = [] } = policy.status ?? {};
-  if (phase === undefined || phase === 'Healthy') return null;
-  // The failure is from before `off`. The advice to revert could now undo its fix.
-  if (hasReason(policy, 'SwitchedOff')) return null;
+  const plain = { ...explain(policy, { isOnPage }), log: null };
+  // A failure from before `off` is out of date. The advice to revert could now undo its fix.
+  if (phase === undefined || phase === 'Healthy' || hasReason(policy, 'SwitchedOff')) return plain;
   const pods = (await listPods(cluster, policy).catch(nullIf('Forbidden'))) ?? [];
   const mountError = await findMountError(cluster, policy, pods).catch(nullIf('Forbidden'));
+  const mountErrors = mountError === null ? [] : [oneLine(mountError)];
   const reason = conditions.find(({ type }) => type === 'Ready')?.reason;
   const rollout = findFailedRollout(policy);
-  const isChangeAtFault = rollout !== null || reason === 'PreflightFailed';
-  const hasFailed = phase === 'Degraded' && (isChangeAtFault || reason === 'PodsFailing');
-  if (!hasFailed && mountError === null) return null;
+  const hasFailed = rollout !== null || reason === 'PreflightFailed' || reason === 'PodsFailing';
+  if (!hasFailed) return { ...plain, details: [...mountErrors, ...plain.details] };
 
-  const name = `${policy.metadata.name}-${rollout}`;
+  const { name, namespace } = policy.metadata;
   const reload =
-    rollout === null ? null : await findReload(cluster, name).catch(nullIf('Forbidden'));
-  const advice = adviseRevert(await readChange(cluster, policy, reload, pods));
-  return {
-    log: await readAppLog(cluster, policy, reload?.status?.log, pods).catch(explainMissingLog),
-    mountError,
-    nextStep: sayNextStep(policy, isChangeAtFault, advice),
-  };
-}
-
-function sayNextStep(policy: ReloadPolicy, isChangeAtFault: boolean, revert: string): string {
-  if (hasReason(policy, 'SecretRevoked')) return AFTER_REVOCATION;
-  if (hasOldCommands(policy))
-    return `give the pods the present command: kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`;
-  if (hasUnusableHandle(policy)) return 'correct spec.handle of the policy';
-  return `${isChangeAtFault ? 'fix the change, or' : 'if the last change is the cause,'} ${revert}`;
+    rollout === null
+      ? null
+      : await findReload(cluster, `${name}-${rollout}`).catch(nullIf('Forbidden'));
+  const change = await readChange(cluster.kube, policy, reload, pods[0]?.owner);
+  // No pod has got an edit that preflight has held.
+  const hasLog = reason !== 'PreflightFailed';
+  const found =
+    hasLog && !hidesLog
+      ? await readAppLog(cluster, policy, reload?.status?.log, pods).catch(explainMissingLog)
+      : null;
+  const log = found instanceof Problem ? null : found;
+  const explanation = explain(policy, {
+    change,
+    isOnPage,
+    appLine: findCauseLine(log?.lines ?? []),
+  });
+  const aboutLog = [
+    ...(found instanceof Problem ? [`The app's log is not shown: ${oneLine(found.message)}`] : []),
+    ...(hidesLog && isCauseInLog(policy)
+      ? [`To see the app's own error, run kubectl reload get ${name} -n ${namespace}`]
+      : []),
+  ];
+  return { ...explanation, details: [...mountErrors, ...explanation.details, ...aboutLog], log };
 }
 
 /**
@@ -140,119 +149,4 @@ async function findMountError(
 /** If an admission policy denied the request, only that policy's own message is kept. */
 function explainMissingLog(error: unknown): Problem {
   return new Problem(describeError(error).replace(/^.* denied request: /, ''));
-}
-
-/** The last change of the sources or of the pod template, and the tool that made it. */
-export type Change = {
-  readonly namespace: string;
-  /** The field manager that made the change. */
-  readonly manager: string | undefined;
-  readonly helmRelease: string | undefined;
-  /** The workload, if its pod template has changed. */
-  readonly workload: string | undefined;
-  /** The sources differ from stable. */
-  readonly hasEdit?: boolean;
-  readonly policy: string;
-};
-
-/**
- * A GitOps tool applies the change again unless it is reverted in Git. `helm-controller` belongs to
- * Flux.
- */
-const GITOPS_MANAGER = /^(argocd|kustomize-controller|helm-controller)/;
-
-export function adviseRevert({
-  namespace,
-  manager = '',
-  helmRelease = 'RELEASE',
-  workload,
-  hasEdit = false,
-  policy,
-}: Change): string {
-  if (GITOPS_MANAGER.test(manager))
-    return `revert the commit that ${manager} applied: git revert COMMIT`;
-  // The user has to choose REVISION. By default, Helm goes back by one revision, and after two bad
-  // upgrades in a row that would restore the first of them.
-  if (manager === 'helm')
-    return `go back to the last good revision in \`helm history\`: helm rollback ${helmRelease} -n ${namespace} REVISION`;
-  const diff = `kubectl reload diff ${policy} -n ${namespace}`;
-  if (workload !== undefined) {
-    const undo = `kubectl rollout undo ${workload} -n ${namespace}`;
-    // An undo restores no config, so the edit would get another canary.
-    return hasEdit
-      ? `revert the edit that \`${diff}\` shows, and then the template: ${undo}`
-      : `roll it back: ${undo}`;
-  }
-  // A controller, such as External Secrets, would overwrite a revert by hand.
-  const isByProgram = manager !== '' && !manager.startsWith('kubectl');
-  if (isByProgram) return `revert the value where ${manager} gets it. To see the edit: ${diff}`;
-  return `revert the edit that this command shows: ${diff}`;
-}
-
-type ManagedObject = { readonly metadata: Pick<Metadata, 'annotations' | 'managedFields'> };
-
-/** Finds out which tool made the last change, from the Reload or else from `managedFields`. */
-async function readChange(
-  cluster: Cluster,
-  policy: ReloadPolicy,
-  reload: Reload | null,
-  pods: readonly Pod[],
-): Promise<Change> {
-  // A release is a new pod template. Its owner, such as `Deployment web`, becomes `deployment/web`.
-  const openRelease = rememberedIn(policy.status).releases.find(({ isPassed }) => !isPassed);
-  const releasedWorkload = openRelease?.owner.toLowerCase().replace(' ', '/');
-  const owner = policy.spec.targets.workload ?? pods[0]?.owner;
-  const workload =
-    releasedWorkload ??
-    (owner && !isOtherOwner(owner) ? formatWorkload(owner.kind, owner.name) : undefined);
-  const objects = await readChangeableObjects(cluster, policy, workload);
-  const edits = listEdits(objects);
-  const last = edits.at(-1);
-  // A Reload records who edited the sources, but not who changed a pod template.
-  const isEditorRecorded = reload !== null && reload.spec.revision !== reload.spec.from;
-  return {
-    namespace: cluster.namespace,
-    policy: policy.metadata.name,
-    manager: isEditorRecorded ? reload.spec.changedBy : last?.manager,
-    // A source may belong to another Helm release, such as that of a database.
-    helmRelease: edits.findLast(({ manager }) => manager === 'helm')?.helmRelease,
-    workload: !isEditorRecorded && last?.isTemplate ? workload : releasedWorkload,
-    hasEdit: policy.status?.sourceRevision !== policy.status?.stableRevision,
-  };
-}
-
-/** The metadata of the sources, and then the workload. */
-async function readChangeableObjects(
-  cluster: Cluster,
-  { status }: ReloadPolicy,
-  workload: string | undefined,
-): Promise<readonly ManagedObject[]> {
-  const { kube, namespace } = cluster;
-  const reads = (status?.observedSources ?? []).map(({ kind, name }) => {
-    const path = pathOf({ apiVersion: 'v1', plural: kinds[kind].plural }, { namespace, name });
-    return kube.get<ManagedObject>(path, { metadataOnly: true });
-  });
-  if (workload !== undefined) reads.push(findWorkload(cluster, workload));
-  const objects = await Promise.all(reads.map((read) => read.catch(nullIf('Forbidden'))));
-  return objects.filter((it) => it !== null);
-}
-
-/** `kubectl rollout restart` writes the pod template, but is never the change to take back. */
-const RESTART_MANAGER = 'kubectl-rollout';
-
-/** The last write of each manager to content or to a pod template, oldest first. */
-export function listEdits(objects: readonly ManagedObject[]) {
-  return objects
-    .flatMap(listEditsOf)
-    .filter(({ manager }) => manager !== RESTART_MANAGER)
-    .toSorted((a, b) => a.time.localeCompare(b.time));
-}
-
-function listEditsOf({ metadata: { managedFields = [], annotations } }: ManagedObject) {
-  const helmRelease = annotations?.[HELM_RELEASE];
-  return managedFields.flatMap(({ manager, time = '', fieldsV1 = {} }) => {
-    const isTemplate = 'f:template' in (fieldsV1['f:spec'] ?? {});
-    const isContent = ['f:data', 'f:binaryData', 'f:stringData'].some((field) => field in fieldsV1);
-    return isTemplate || isContent ? [{ manager, time, isTemplate, helmRelease }] : [];
-  });
 }

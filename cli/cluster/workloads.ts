@@ -2,6 +2,7 @@
 
 import { pathIn, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
+import { HELM_RELEASE } from '../../lib/policy/last-edit.ts';
 import { ARGO_ROLLOUTS, findReferredDeployment } from '../../lib/workloads/argo-rollouts.ts';
 import { type RawWorkload, WORKLOADS } from '../../lib/workloads/workloads.ts';
 import { Misuse } from '../terminal/outcome.ts';
@@ -10,7 +11,6 @@ import { type Cluster, listAll, withLeanMetadata } from './cluster.ts';
 type WorkloadType = (typeof WORKLOADS)[number];
 export type NamedWorkload = RawWorkload & Pick<WorkloadType, 'kind'>;
 
-export const HELM_RELEASE = 'meta.helm.sh/release-name';
 const SHORT_KINDS: Readonly<Record<string, string>> = {
   deploy: 'deployment',
   sts: 'statefulset',

@@ -10,7 +10,7 @@ import { sayFirstNames } from '../../lib/model/first-names.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import type { Problem } from '../../lib/text/problem.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { readFailure } from '../cluster/failure.ts';
+import { readExplanation } from '../cluster/failure.ts';
 import {
   type ContextPolicies,
   findReload,
@@ -35,7 +35,7 @@ import {
 import { groupChanges, viewGroups } from '../show/change-groups.ts';
 import { isAlarming, rankState } from '../show/change-progress.ts';
 import { renderGroups } from '../show/change-table.ts';
-import { renderFailure } from '../show/failure.ts';
+import { renderLog } from '../show/failure.ts';
 import { buildPolicyTree } from '../show/policy-tree.ts';
 import {
   asList,
@@ -371,13 +371,13 @@ async function renderPolicyTree(
 ): Promise<string> {
   const policy = await getPolicy(cluster, name);
   const { rollout = 0 } = policy.status ?? {};
-  const [reload, pods, failure] = await Promise.all([
+  const [reload, pods, explanation] = await Promise.all([
     rollout === 0 ? null : findReload(cluster, `${policy.metadata.name}-${rollout}`),
     observePods(cluster, policy).catch(problemIfForbidden),
-    readFailure(cluster, policy),
+    readExplanation(cluster, policy),
   ]);
-  const tree = renderTree(buildPolicyTree({ policy, reload, pods }), screen);
-  return tree + joinLines(renderFailure(failure).map((line) => line.slice(0, maxColumns)));
+  const tree = renderTree(buildPolicyTree({ policy, reload, pods, explanation }), screen);
+  return tree + joinLines(renderLog(explanation).map((line) => line.slice(0, maxColumns)));
 }
 
 /** An approver may have the right to read the policy, but not its pods. */

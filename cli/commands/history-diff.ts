@@ -4,21 +4,18 @@ import { Option } from 'commander';
 import { timeOf } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import {
   expandRevision,
   getPolicy,
-  indexRevisions,
   listReloads,
-  readLiveContents,
-  readRemainingContents,
   readRevisions,
   rolloutsOf,
 } from '../cluster/objects.ts';
-import { renderChanges } from '../show/changes.ts';
+import { type DiffLine, renderDiff } from '../show/changes.ts';
 import { renderObservedEdits, renderRollouts } from '../show/history.ts';
+import { readPendingDiff, readRolloutDiff, readSourceDiff } from '../show/read-diff.ts';
 import {
   asList,
   type Format,
@@ -37,7 +34,7 @@ export const history = clusterCommand<{
     usage: 'history <name>',
     summary: 'List earlier rollouts',
     description:
-      'list the rollouts of a policy, newest first. `undo --to` can go back to their revisions',
+      'list the rollouts of a policy, newest first, with the Helm revision, the change and the field manager where the objects tell them. `undo --to` can go back to their revisions',
     example: 'kubectl reload history web -o wide',
     options: [
       new Option(
@@ -75,7 +72,7 @@ export const diff = clusterCommand(
     usage: 'diff <name|from> [to]',
     summary: 'Show what an edit changed',
     description:
-      'show the edit that is rolling out or has failed, or else the last edit. With two revisions, show their difference. The output has lines of ConfigMaps, and for Secrets only key names and sizes',
+      'show the edit that is rolling out or has failed, or else the last edit. With two revisions, show their difference. The output has lines of ConfigMaps and pod templates, and for Secrets only key names and sizes',
     example: 'kubectl reload diff web',
   },
   async ({ cluster, args: [from = '', to], screen }) => {
@@ -88,63 +85,50 @@ export const diff = clusterCommand(
       return refused(
         `revision ${before === undefined ? from : to} is not kept in the namespace ${cluster.namespace}: \`kubectl reload history\` lists the available revisions`,
       );
-    const text = renderChanges(
-      await readRemainingContents(cluster, before),
-      await readRemainingContents(cluster, after),
-      screen.paint,
-    );
+    const text = renderDiff(await readSourceDiff(cluster, before, after), screen.paint);
     return done(text === '' ? 'nothing differs' : text);
   },
 );
 
+/** The change that has not begun to roll out, or else the last rollout that changed something. */
 async function diffLastEdit(cluster: Cluster, typed: string, { paint }: Screen): Promise<Outcome> {
   const policy = await getPolicy(cluster, typed);
-  const { name } = policy.metadata;
-  const {
-    stableRevision,
-    sourceRevision,
-    candidateRevision = sourceRevision,
-  } = policy.status ?? {};
-  const hasPendingEdit = candidateRevision !== stableRevision;
-  const release = rememberedIn(policy.status).releases.find(({ isPassed }) => !isPassed);
-  // If only the pod template has changed, the diff of an older edit would mislead the user.
-  if (release !== undefined && !hasPendingEdit) {
-    const history = `kubectl rollout history ${release.owner.toLowerCase()} -n ${cluster.namespace}`;
-    return done(`${name}: only the pod template has changed. See ${history} --revision=NUMBER`);
-  }
-  const rollouts = rolloutsOf(name, await listReloads(cluster));
-  const last = rollouts.findLast(({ spec }) => spec.from !== spec.revision)?.spec;
-  const [from, to] = hasPendingEdit
-    ? [stableRevision, candidateRevision]
-    : [last?.from, last?.revision];
-  if (from === undefined) return done('', `no edit of ${name} is recorded`);
+  const { metadata, status = {} } = policy;
+  const { stableRevision: stable, sourceRevision, candidateRevision, reasons = [] } = status;
+  const rollouts = rolloutsOf(metadata.name, await listReloads(cluster));
+  const show = (from: string | undefined, to: string, lines: readonly DiffLine[]) => {
+    const range = from === to ? `only the pod template, on ${to}` : `from ${from} to ${to}`;
+    return done(
+      `${metadata.name}: ${shortenDigests(range)}\n${renderDiff(lines, paint) || 'nothing differs'}`,
+    );
+  };
 
-  const revisions = indexRevisions([policy], rollouts);
-  const [before, after] = [revisions.get(from), revisions.get(to ?? '')];
-  if (before === undefined) return refused(shortenDigests(`revision ${from} is no longer kept`));
-  // An edit has no copy until its rollout begins.
-  const contents = await Promise.all(
-    after === undefined
-      ? [readRemainingContents(cluster, before), readLiveContents(cluster, policy)]
-      : [
-          readRemainingContents(cluster, changedSources(before, after)),
-          readRemainingContents(cluster, changedSources(after, before)),
-        ],
+  const isRestart =
+    candidateRevision === stable &&
+    !rememberedIn(status).releases.some((it) => it.rollout === status.rollout);
+  if (candidateRevision !== undefined && !isRestart)
+    return show(
+      stable,
+      candidateRevision,
+      await readRolloutDiff(cluster, policy, rollouts, status.rollout ?? 0),
+    );
+  const hasEdit = sourceRevision !== stable;
+  const last = rollouts.findLast(({ spec, status: record }) =>
+    hasEdit
+      ? spec.revision === sourceRevision && spec.from === stable
+      : spec.from !== spec.revision || record?.templates !== undefined,
+  )?.spec;
+  const isWaiting = reasons.some(({ reason }) => reason === 'RevisionWaits');
+  if (stable !== undefined && (isWaiting || (hasEdit && last === undefined)))
+    return show(
+      stable,
+      sourceRevision ?? 'the live sources',
+      await readPendingDiff(cluster, policy),
+    );
+  if (last?.from === undefined) return done('', `no edit of ${metadata.name} is recorded`);
+  return show(
+    last.from,
+    last.revision,
+    await readRolloutDiff(cluster, policy, rollouts, last.rollout),
   );
-  const text = renderChanges(...contents, paint);
-  const range = shortenDigests(`from ${from} to ${to ?? 'the live sources'}`);
-  return done(`${name}: ${range}\n${text || 'nothing differs'}`);
-}
-
-/**
- * Unchanged sources are not read, so a user without access to Secrets still sees the edit of a
- * ConfigMap.
- */
-function changedSources(
-  sources: readonly SourceRef[],
-  others: readonly SourceRef[],
-): readonly SourceRef[] {
-  const identify = ({ kind, name, digest }: SourceRef) => `${kind}/${name} ${digest}`;
-  const unchanged = new Set(others.map(identify));
-  return sources.filter((source) => !unchanged.has(identify(source)));
 }

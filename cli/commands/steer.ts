@@ -9,15 +9,13 @@ import { WAVES_MAX } from '../../crds/rollout.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
-import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
+import { chooseUndoTarget } from '../../lib/policy/undo-target.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { causeOf } from '../../operator/plan/state/index.ts';
+import { previewAction, sayKeptSecrets } from '../actions/preview.ts';
 import {
-  describeNoRollout,
   describeRemainingHolds,
-  isRolloutPaused,
-  openReloadName,
   requestAction,
   requestRevision,
   retryableRevisions,
@@ -42,7 +40,7 @@ import { namesChange, steerChange, YES } from './shared-change.ts';
 const REASON = new Option(
   '--reason <text>',
   'your reason, as free text; it is saved for other users to read',
-);
+).argParser(parseReason);
 
 type WithReason = { readonly reason?: string };
 
@@ -52,6 +50,18 @@ type WithReason = { readonly reason?: string };
  */
 function reasonField({ reason }: WithReason): WithReason {
   return reason ? { reason: oneLine(reason) } : {};
+}
+
+function parseReason(text: string): string {
+  // An empty text is usually an unset variable of a script.
+  if (text !== '' && oneLine(text) === '')
+    throw new InvalidArgumentError('The reason has only spaces.');
+  return text;
+}
+
+/** Adds the holds that remain. An approval or a promotion has no effect until they end. */
+function withHolds(successText: string, holds: string | null): string {
+  return holds === null ? successText : `${successText}, and is still held: ${holds}`;
 }
 
 function parseWave(text: string): number {
@@ -83,18 +93,8 @@ export const approve = clusterCommand<WithReason & { readonly wave?: number }>(
     const policy = await getPolicy(cluster, name);
     const wave = options.wave ?? nextWave(policy);
     const fields = { wave, ...reasonField(options) };
-    const outcome = await requestAction(
-      cluster,
-      policy,
-      'Approve',
-      fields,
-      `may open wave ${wave}`,
-    );
-    const holds =
-      outcome.exitCode === 0 ? describeRemainingHolds(await getPolicy(cluster, name)) : null;
-    return holds === null
-      ? outcome
-      : done(`${outcome.stdout.trimEnd()}, and is still held: ${holds}`);
+    const successText = withHolds(`may open wave ${wave}`, describeRemainingHolds(policy));
+    return await requestAction(cluster, policy, 'Approve', fields, successText);
   },
 );
 
@@ -122,11 +122,15 @@ export const resume = clusterCommand(
   },
   async ({ cluster, args: [name = ''] }) => {
     const policy = await getPolicy(cluster, name);
-    const reload = openReloadName(policy);
-    if (reload === null) return refused(describeNoRollout(policy));
+    const { refusal } = previewAction('resume', policy, []);
     const policyPauseNote = policy.spec.paused ? `; ${name} itself has spec.paused` : '';
-    if (!isRolloutPaused(policy)) return refused(`${reload} is not paused${policyPauseNote}`);
-    return await requestAction(cluster, policy, 'Resume', {}, `is resumed${policyPauseNote}`);
+    if (refusal !== null) return refused(`${refusal}${policyPauseNote}`);
+    const holds = describeRemainingHolds(policy, { except: 'RolloutPaused' });
+    const successText = withHolds(
+      'is resumed',
+      holds ?? (policy.spec.paused ? 'the policy is paused' : null),
+    );
+    return await requestAction(cluster, policy, 'Resume', {}, successText);
   },
 );
 
@@ -148,7 +152,9 @@ export const promote = clusterCommand<WithReason & { readonly full?: true }>(
     const isFull = options.full || wave > policy.spec.waves.length;
     // A promotion without a wave number applies to all waves.
     const fields = { ...(!isFull && { wave }), ...reasonField(options) };
-    const successText = isFull ? 'is fully promoted' : `opens wave ${wave} now`;
+    const holds = describeRemainingHolds(policy);
+    const oneWave = holds === null ? `opens wave ${wave} now` : `is promoted to wave ${wave}`;
+    const successText = withHolds(isFull ? 'is fully promoted' : oneWave, holds);
     return await requestAction(cluster, policy, 'Promote', fields, successText);
   },
 );
@@ -275,19 +281,14 @@ async function goBack(
 ): Promise<Outcome> {
   const { name } = policy.metadata;
   const reloads = await listReloads(cluster);
-  const whyNothing = to === undefined ? whyNothingToUndo(policy, reloads) : null;
-  if (whyNothing !== null) return refused(`${whyNothing}: undo changes nothing without --to`);
-  const revision = to ?? previousStable(policy, reloads);
-  if (revision === null)
-    return refused(`the previous revision of ${name} is not recorded: specify one with --to`);
-  // After an undo from r2 to r1, the previous stable revision is r2, so a second undo would ask for
-  // the bad revision again. The operator would refuse that too, but would advise a retry of r2.
-  if (to === undefined && policy.status?.quarantined?.some((it) => it.revision === revision))
-    return refused(
-      `${name} is already undone: ${shortenDigests(revision)} was rolled back. To go back further, pick a revision from \`kubectl reload history ${name}\`, and give it to --to`,
-    );
-  const outcome = await requestRevision(cluster, policy, { action: 'Undo', revision, reason });
-  if (outcome.exitCode !== 0) return outcome;
+  const chosen =
+    to === undefined ? chooseUndoTarget(policy, reloads) : { revision: to, refusal: null };
+  if (chosen.refusal !== null) return refused(chosen.refusal);
+  const { revision } = chosen;
+  const answer = await requestRevision(cluster, policy, { action: 'Undo', revision, reason });
+  if (answer.exitCode !== 0) return answer;
+  const kept = sayKeptSecrets(policy, reloads, revision);
+  const outcome = { ...answer, stderr: kept === null ? [] : [kept] };
   const policyAfterUndo = await getPolicy(cluster, name);
   if (!hasWaves(policyAfterUndo)) return outcome;
   if (skipWaits) return await promoteFully(cluster, policyAfterUndo, reason);
@@ -297,7 +298,7 @@ async function goBack(
     rolloutsOf(name, reloads),
     policy.status?.pods?.managed,
   );
-  return { ...outcome, stderr: [`${message} ${nowHint(name)}`] };
+  return { ...outcome, stderr: [...outcome.stderr, `${message} ${nowHint(name)}`] };
 }
 
 /**
@@ -329,10 +330,9 @@ export const retry = clusterCommand<RetryOptions>(
       'try a refused revision again, without any wait: the one that you name, or the last one that failed in a workload. If the sources still have this content, it rolls out again. This also releases a workload that waits because another one has refused the edit',
     example: "kubectl reload retry web --reason 'the disk is empty again'",
     options: [
-      new Option(
-        '--reason <text>',
-        'required: why the revision should succeed now',
-      ).makeOptionMandatory(),
+      new Option('--reason <text>', 'required: why the revision should succeed now')
+        .argParser(parseReason)
+        .makeOptionMandatory(),
       new Option(
         '--policy <name>',
         'the policy; needed only if several policies have refused the revision',

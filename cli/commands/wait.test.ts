@@ -102,6 +102,7 @@ const PREFLIGHT_FAILED = aPolicy(
   {
     ...policyAt('c2', 'Stalled').status,
     phase: 'Degraded',
+    reasons: [{ reason: 'PreflightFailed', text: 'no JSON' }],
     conditions: (['Stalled', 'Ready'] as const).map((type) => ({
       type,
       status: type === 'Stalled' ? 'True' : 'False',

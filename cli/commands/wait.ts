@@ -7,11 +7,10 @@ import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isGenerated } from '../../lib/inject/claim.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
-import { Problem } from '../../lib/text/problem.ts';
+import { explain, isCauseInLog, listLines } from '../../lib/policy/explain.ts';
 import { type AwaitedEdit, isSameEdit, readEdit } from '../cluster/awaited-edit.ts';
-import { type Cluster, isRetryable, waitUntil } from '../cluster/cluster.ts';
-import { readFailure } from '../cluster/failure.ts';
+import { type Cluster, isRetryable, poll, waitUntil } from '../cluster/cluster.ts';
+import { readExplanation } from '../cluster/failure.ts';
 import { getPolicy, resolvePolicy } from '../cluster/objects.ts';
 import {
   GOALS,
@@ -22,7 +21,6 @@ import {
 } from '../cluster/progress.ts';
 import { describeUnread } from '../cluster/reads.ts';
 import { judgeRelease, type WorkloadProgress } from '../cluster/release.ts';
-import { renderFailure } from '../show/failure.ts';
 import { createProgressView, type ProgressView } from '../show/wait-progress.ts';
 import { describeError, done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { type ClusterCall, multiClusterCommand, runInEach, timeoutOption } from './command.ts';
@@ -34,6 +32,7 @@ type Options = {
   readonly release?: string;
   readonly allowUnconfirmed?: true;
   readonly allowMoreErrors?: true;
+  readonly showLog?: true;
 };
 
 export const wait = multiClusterCommand<Options>(
@@ -66,6 +65,10 @@ export const wait = multiClusterCommand<Options>(
       new Option(
         '--allow-more-errors',
         'do not exit with 7, as for an edit that revokes a login. The finding is still printed',
+      ),
+      new Option(
+        '--show-log',
+        "quote the app's error also if the output is not a terminal. A log may contain credentials",
       ),
       timeoutOption('how long to wait at most', '10m'),
     ],
@@ -107,6 +110,8 @@ async function waitInCluster(
 }
 
 const RELEASE_POLL_MS = 1000;
+/** The operator stores the log of a failed pod just after it has reported the failure. */
+const LOG_DELAY_MS = 2000;
 
 const DELIVERED = 'all pods have the edit and are Ready. The last bake can still roll it back';
 
@@ -132,11 +137,12 @@ function showOutages(hasEnded: () => Promise<boolean>, name: string, view: Progr
 
 /** Ends at the first failure, or when no workload is left to wait for. */
 async function waitForRelease(
-  { cluster, options }: ClusterCall<Options>,
+  call: ClusterCall<Options>,
   release: string,
   failure: AbortController,
   view: ProgressView,
 ): Promise<Outcome> {
+  const { cluster, options } = call;
   let workloads: readonly WorkloadProgress[] = [];
   const has = (kind: Progress['kind']) => workloads.some(({ progress }) => progress.kind === kind);
   const hasEnded = async () => {
@@ -151,7 +157,7 @@ async function waitForRelease(
 
   if (has('failed')) {
     const failed = workloads.filter(({ progress }) => progress.kind === 'failed');
-    return refused((await Promise.all(failed.map((it) => explainFailure(cluster, it)))).flat());
+    return refused((await Promise.all(failed.map((it) => explainFailure(call, it)))).flat());
   }
   const outcomes = workloads.map((it) => toOutcome(it, options, failure));
   return {
@@ -162,18 +168,31 @@ async function waitForRelease(
 }
 
 /**
- * Leaves out the app's log: people without access to the cluster can often read a pipeline's
- * output.
+ * Quotes the app's log only on a person's terminal. People without access to the cluster can often
+ * read a pipeline's output, and some pipelines imitate a terminal.
  */
 async function explainFailure(
-  cluster: Cluster,
+  { cluster, options, progressScreen }: ClusterCall<Options>,
   { name, policy, progress }: WorkloadProgress,
 ): Promise<readonly string[]> {
-  const failure = policy && (await tryReadFailure(cluster, policy));
-  const log = new Problem(
-    `see kubectl reload get ${policy?.metadata.name} -n ${cluster.namespace}`,
-  );
-  return [`${name} failed: ${progress.message}`, ...renderFailure(failure && { ...failure, log })];
+  if (policy === null) return [`${name} failed: ${progress.message}`];
+  const advice = adviseGet(policy);
+  // The failure may be that of the workload, such as its progress deadline.
+  if (progress.message !== policy.status?.message)
+    return [`${name} failed: ${progress.message}`, `Next step: ${advice}`];
+  const isTerminal = progressScreen?.rows != null && !process.env['CI'];
+  const hidesLog = !options.showLog && !isTerminal;
+  // An error while reading the details must not hide the verdict.
+  const readOnce = () =>
+    readExplanation(cluster, policy, { hidesLog }).catch(() => ({ ...explain(policy), log: null }));
+  const readWithLog = async () => {
+    const found = await readOnce();
+    return found.log === null ? null : found;
+  };
+  const awaitsLog = !hidesLog && isCauseInLog(policy);
+  const read = (awaitsLog ? await poll(readWithLog, LOG_DELAY_MS) : null) ?? (await readOnce());
+  const explanation = { ...read, what: `${name} failed: ${read.what}`, next: read.next ?? advice };
+  return [...listLines(explanation), ...explanation.details];
 }
 
 /** The result of the latest poll. */
@@ -194,10 +213,12 @@ const NOT_POLLED: WaitState = {
 };
 
 async function waitForPolicy(
-  { cluster, args: [name = ''], options }: ClusterCall<Options>,
+  call: ClusterCall<Options>,
   failure: AbortController,
   view: ProgressView,
 ): Promise<Outcome> {
+  const { cluster, args, options } = call;
+  const [name = ''] = args;
   const { timeout, change, for: goal } = options;
   let state = NOT_POLLED;
   const hasEnded = async () => {
@@ -219,15 +240,16 @@ async function waitForPolicy(
       SUPERSEDED,
     );
 
+  if (progress.kind === 'failed') {
+    failure.abort();
+    return refused(await explainFailure(call, { name, policy, progress }));
+  }
   const outcome = toOutcome({ name, policy, progress }, options, failure);
-  const hasFailed = progress.kind === 'failed';
-  const needsAdvice = hasFailed || outcome.exitCode === TIMED_OUT;
-  if (!needsAdvice || policy === null) return outcome;
-
-  const details = hasFailed ? await tryReadFailure(cluster, policy) : null;
-  const nextStep = details?.nextStep ?? adviseGet(policy);
-  if (hasFailed) failure.abort();
-  return { ...outcome, stderr: [...outcome.stderr, `Next step: ${oneLine(nextStep)}`] };
+  if (outcome.exitCode !== TIMED_OUT || policy === null) return outcome;
+  // The message of a policy that waits for a person ends with the step.
+  const hasStep = progress.kind === 'waits' && explain(policy).next !== null;
+  const steps = hasStep ? [] : [`Next step: ${adviseGet(policy)}`];
+  return { ...outcome, stderr: [...outcome.stderr, ...steps] };
 }
 
 /** One poll without --change. The awaited edit is the content of the sources at the first poll. */
@@ -276,11 +298,6 @@ function isPending({ kind }: Progress): boolean {
   return kind === 'unseen' || kind === 'waits';
 }
 
-/** An error while reading the details must not hide the verdict. */
-function tryReadFailure(cluster: Cluster, policy: ReloadPolicy) {
-  return readFailure(cluster, policy).catch(() => null);
-}
-
 function adviseGet({ metadata: { name, namespace } }: ReloadPolicy): string {
   return `see the details with kubectl reload get ${name} -n ${namespace}`;
 }
@@ -307,7 +324,10 @@ function toSuccess(
   const loaded = unproved === null ? 'is up to date' : 'has up-to-date files';
   const state = kind === 'undone' ? 'is back' : loaded;
   const failsForErrors = hasMoreErrors && !allowMoreErrors;
-  const warnings = [unproved ?? [], findings, failsForErrors ? adviseOnErrors(policy) : []].flat();
+  // A finding is of little use without the gate's figures.
+  const figures = findings.length > 0 && policy !== null ? explain(policy).details : [];
+  const advice = failsForErrors ? adviseOnErrors(policy) : [];
+  const warnings = [unproved ?? [], findings, figures, advice].flat();
   const outcome = done(
     `${name} ${state}: ${kind === 'delivered' ? DELIVERED : message}`,
     ...warnings.map((warning) => `${name}: ${warning}`),

@@ -163,7 +163,7 @@ test('the page receives only the name and sizes of a Secret', async (t) => {
   // The dashboard may not have listed the policies yet.
   while (text.includes('no longer kept')) text = await answer();
   assert.match(text, /Secret web-tls, key: changed, 7 → 13 bytes/);
-  assert.match(text, /{"kind":"green","text":"\+ workers 2"}/);
+  assert.match(text, /{"kind":"green","text":"\+ workers 2"/);
   assert.doesNotMatch(text, /hunter2|correct horse/);
 });
 

@@ -145,6 +145,11 @@ function checkUsers(pod: PodManifest, sidecarName: string, { container }: Signal
     container === undefined ? !added.has(it.name) : it.name === container,
   );
   const declaredAppUser = app?.securityContext?.runAsUser ?? podUser;
+  if (sidecarUser === 0 && (declaredAppUser ?? annotatedUser(pod)) === undefined)
+    return undecided(
+      'its sidecar runs as root',
+      "the pod names no user, so the app may be root too. If its image has another user, set runAsUser in the pod's securityContext",
+    );
   if (sidecarUser === 0) return passed('its sidecar runs as root');
   const title = `its sidecar has the user of ${app ? `container ${app.name}` : 'the pod'}`;
   // The annotation states the user of the app's image.

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import fc from 'fast-check';
 import type { SourceContent } from '../../lib/sources/content.ts';
-import { renderChanges } from './changes.ts';
+import { listChanges, renderChanges } from './changes.ts';
+import { matchLines } from './match-lines.ts';
 import { plain } from './screen.ts';
+import { listTemplateChanges } from './template-changes.ts';
 
 function source(
   kind: SourceContent['kind'],
@@ -77,6 +80,111 @@ test('binary data and escape sequences are not written to the terminal', () => {
   );
   assert.equal(
     shown,
-    'ConfigMap web, b: changed, 2 bytes\n  no text\nConfigMap web, e: changed, 1 → 4 bytes\n- a\n+ [2J\n',
+    'ConfigMap web, b: changed, 2 bytes\n  no text\nConfigMap web, e: changed, 1 → 4 bytes\n- a\n+ <U+001B>[2J\n',
   );
+});
+
+/** The removed and added lines, with each changed part in «». */
+function marked(before: string | Buffer, after: string | Buffer): readonly string[] {
+  return listChanges(config({ a: before }), config({ a: after }))
+    .filter(({ kind }) => kind !== 'same' && kind !== 'bold')
+    .map(
+      ({ text, parts }) =>
+        parts?.map((it) => (it.isChanged ? `«${it.text}»` : it.text)).join('') ?? text,
+    );
+}
+
+for (const [before, after, lines, what] of [
+  ['a 1; b 2; c 3', 'a 9; b 2; c 4', ['- a «1»; b 2; c «3»', '+ a «9»; b 2; c «4»'], 'two words'],
+  ['a: 1', 'a: 1 ', ['- a: 1', '+ a: 1«·»'], 'a trailing space'],
+  ['  a', '\ta', ['- «··»a', '+ «→»a'], 'a tab'],
+  ['a\nb\n', 'a\r\nb\r\n', ['- a', '- b', '+ a«␍»', '+ b«␍»'], 'CRLF'],
+  ['a 1\r\n', 'a 2\r\n', ['- a «1»', '+ a «2»'], 'a word in a CRLF file'],
+  ['on', 'o\u200bn', ['- «on»', '+ «o<U+200B>n»'], 'a zero-width space'],
+  ['a b', 'a\u00a0b', ['- a«·»b', '+ a«<U+00A0>»b'], 'a no-break space'],
+  ['a', '\ufeffa', ['- a', '+ «<U+FEFF>»a'], 'a byte order mark'],
+  ['é', 'e\u0301', ['- «<U+00E9>»', '+ «e<U+0301>»'], 'an accent of its own'],
+  ['a\n', 'a', ['  …', '  (the line break at the end is removed)'], 'the last line break'],
+  [
+    'می\u200cروم 1',
+    'می\u200cروم 2',
+    ['- می\u200cروم «1»', '+ می\u200cروم «2»'],
+    'a word beside a joiner',
+  ],
+] as const)
+  test(`a diff marks ${what}`, () => assert.deepEqual(marked(before, after), lines));
+
+test('a Latin-1 file is shown as text', () => {
+  const lines = marked(
+    Buffer.from('name = Müller', 'latin1'),
+    Buffer.from('name = Möller', 'latin1'),
+  );
+  assert.deepEqual(lines.slice(0, 2), ['- name = «Müller»', '+ name = «Möller»']);
+});
+
+test('without colours, carets mark the changed part', () => {
+  const shown = renderChanges(config({ a: 'port 80;' }), config({ a: 'port 81;' }), plain);
+  assert.match(shown, /\n- port 80;\n\? {6}\^\^\n\+ port 81;\n\? {6}\^\^\n$/);
+});
+
+test('a line of 1 MiB shows the change and a little of its surroundings', () => {
+  const half = '{"a":1},'.repeat(65_000);
+  const [, added = ''] = marked(`${half}old${half}`, `${half}new${half}`);
+  assert.match(added, /^.{100,200}«new».{50,150}$/);
+});
+
+test('a file of 1 MiB shows only its changed lines, also if there are thousands', () => {
+  const file = (step: number) =>
+    Array.from({ length: 50_000 }, (_, i) => `key_${i}:\n  on: ${i % step === 0}`).join('\n');
+  const removed = marked(file(100_000), file(10)).filter((line) => line.startsWith('-'));
+  assert.equal(removed.length, 4999);
+  assert.deepEqual(new Set(removed), new Set(['-   on: «false»']));
+});
+
+test('the blocks of any two files give both files back', () => {
+  const lines = fc.array(fc.integer({ min: 0, max: 400 }).map(String), {
+    maxLength: 400,
+    size: 'max',
+  });
+  const givesBack = fc.property(lines, lines, (before, after) => {
+    const blocks = matchLines(before, after);
+    assert.deepEqual(
+      blocks.flatMap((it) => ('same' in it ? it.same : it.removed)),
+      before,
+    );
+    assert.deepEqual(
+      blocks.flatMap((it) => ('same' in it ? it.same : it.added)),
+      after,
+    );
+  });
+  fc.assert(givesBack, { seed: 1, numRuns: 40 });
+});
+
+test('a template diff shows a changed variable, and hides what looks like a password', () => {
+  const template = (level: string, password: string) => ({
+    metadata: {
+      labels: { 'pod-template-hash': level },
+      annotations: { 'checksum/secret': password },
+    },
+    spec: {
+      containers: [
+        {
+          args: ['--token', password, `--db-password=${password}`, `postgres://app:${password}@db`],
+          env: [
+            { name: 'LEVEL', value: level },
+            { name: 'DB_PASSWORD', value: password },
+          ],
+        },
+      ],
+    },
+  });
+  const lines = listTemplateChanges(
+    'Deployment web',
+    template('info', 'hunter2'),
+    template('debug', 'hunter3'),
+  );
+  const text = lines.map((line) => line.text).join('\n');
+  assert.match(text, /^- +value: info\n\+ +value: debug$/m);
+  assert.match(text, /^\+ +value: \(hidden value 2\)$/m);
+  assert.doesNotMatch(text, /hunter|pod-template-hash/);
 });

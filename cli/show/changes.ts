@@ -3,19 +3,13 @@
  * and `plan`.
  */
 
-// An older Node has no `util.diff`. A named import would fail before the version check can explain
-// why.
-import * as util from 'node:util';
+import { isUtf8 } from 'node:buffer';
 import type { SourceFile } from '../../lib/sources/content.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
-import type { Colour, Paint } from './screen.ts';
+import { type DiffPart, markChanges, showContext } from './mark-changes.ts';
+import { matchLines } from './match-lines.ts';
+import { type Paint, plain } from './screen.ts';
 
 const CONTEXT_LINES = 3;
-/**
- * Longer files are not compared line by line, because the time grows with the square of the
- * changes.
- */
-const MAX_LINES = 5000;
 
 /** Anything with files, such as the content of a source. */
 export type Comparable = {
@@ -27,7 +21,12 @@ export type Comparable = {
   readonly isGone?: boolean;
 };
 
-export type DiffLine = { readonly kind: Colour | 'same'; readonly text: string };
+/** `red` is a removed line, and `green` an added one. Their `parts` together are their `text`. */
+export type DiffLine = {
+  readonly kind: 'bold' | 'red' | 'green' | 'same' | 'dim';
+  readonly text: string;
+  readonly parts?: readonly DiffPart[];
+};
 
 /** The text is empty if there are no differences. */
 export function renderChanges(
@@ -35,9 +34,22 @@ export function renderChanges(
   to: readonly Comparable[],
   paint: Paint,
 ): string {
-  return listChanges(from, to)
-    .map(({ kind, text }) => `${kind === 'same' ? text : paint(kind, text)}\n`)
-    .join('');
+  return renderDiff(listChanges(from, to), paint);
+}
+
+/** Without colours, a line of carets marks the changed part. */
+export function renderDiff(lines: readonly DiffLine[], paint: Paint): string {
+  const render = ({ kind, text, parts = [{ text }] }: DiffLine) => {
+    if (kind === 'same') return text;
+    if (paint !== plain)
+      return parts
+        .map((it) => paint(kind, it.isChanged ? paint('inverse', it.text) : it.text))
+        .join('');
+    if (!parts.some(({ isChanged }) => isChanged)) return text;
+    const carets = parts.map((it) => it.text.replace(/[^\t]/gu, it.isChanged ? '^' : ' '));
+    return `${text}\n?${carets.join('').slice(1).trimEnd()}`;
+  };
+  return lines.map((line) => `${render(line)}\n`).join('');
 }
 
 /** The differences by source and key. Secrets show only key names and sizes. */
@@ -49,17 +61,19 @@ export function listChanges(from: readonly Comparable[], to: readonly Comparable
         ? []
         : [{ kind: 'bold', text: `${name}: changed, and its copy is no longer kept` }];
     const isSecret = (older ?? newer)?.kind === 'Secret';
-    const [oldFiles, newFiles] = [older?.files ?? [], newer?.files ?? []];
-    const keys = [...new Set([...oldFiles, ...newFiles].map(({ key }) => key))].toSorted();
+    const [oldFiles, newFiles] = [indexFiles(older), indexFiles(newer)];
+    const keys = [...new Set([...oldFiles.keys(), ...newFiles.keys()])].toSorted();
     return keys.flatMap((key) => {
-      const [before, after] = [oldFiles, newFiles].map((files) =>
-        files.find((file) => file.key === key),
-      );
+      const [before, after] = [oldFiles.get(key), newFiles.get(key)];
       if (before && after && before.bytes.equals(after.bytes)) return [];
       const text = `${name}, ${key}: ${describeSizes(before, after)}`;
       return [{ kind: 'bold', text }, ...(isSecret ? [] : diffLines(before, after))];
     });
   });
+}
+
+function indexFiles(source: Comparable | undefined): ReadonlyMap<string, SourceFile> {
+  return new Map(source?.files.map((file) => [file.key, file]));
 }
 
 function nameOf({ kind, name }: Comparable): string {
@@ -79,36 +93,56 @@ function formatSize(file: SourceFile | undefined): string {
 }
 
 function diffLines(before: SourceFile | undefined, after: SourceFile | undefined): DiffLine[] {
-  const [a, b] = [splitLines(before), splitLines(after)];
-  if (a === null || b === null) return [{ kind: 'same', text: '  no text' }];
-  if (a.length + b.length > MAX_LINES)
-    return [{ kind: 'same', text: `  ${a.length} → ${b.length} lines: too many to compare` }];
-  // Each entry is [sign, line]. The sign is 1 for a removed line, -1 for an added line, else 0.
-  const all = util.diff(a, b);
+  if (before?.bytes.includes(0) || after?.bytes.includes(0))
+    return [{ kind: 'same', text: '  no text' }];
+  // Latin-1 has a character for each byte, so it shows any text that is not UTF-8.
+  const [old, current] = [decode(before), decode(after)];
+  const notes = [
+    old.isLatin1 && 'the old file is not UTF-8, and is shown as Latin-1',
+    current.isLatin1 && 'the new file is not UTF-8, and is shown as Latin-1',
+    old.text !== '' && current.text !== '' && sayLastBreak(old.text, current.text),
+  ];
+  return [
+    ...diffTexts(old.text, current.text),
+    ...notes.flatMap((note): DiffLine | [] => (note ? { kind: 'dim', text: `  (${note})` } : [])),
+  ];
+}
+
+function decode(file: SourceFile | undefined) {
+  const isLatin1 = file !== undefined && !isUtf8(file.bytes);
+  return { isLatin1, text: file?.bytes.toString(isLatin1 ? 'latin1' : 'utf8') ?? '' };
+}
+
+function sayLastBreak(before: string, after: string): string | null {
+  if (before.endsWith('\n') === after.endsWith('\n')) return null;
+  return `the line break at the end is ${after.endsWith('\n') ? 'new' : 'removed'}`;
+}
+
+/** The changed lines with their context. Each run of omitted lines becomes one `…`. */
+export function diffTexts(before: string, after: string): DiffLine[] {
+  const all = matchLines(splitLines(before), splitLines(after)).flatMap(
+    (block): readonly (DiffLine | string)[] => {
+      if ('same' in block) return block.same;
+      const { removed, added } = markChanges(block.removed, block.added);
+      return [...removed.map((it) => toLine('red', it)), ...added.map((it) => toLine('green', it))];
+    },
+  );
   const isNearChange = (index: number) =>
     all
       .slice(Math.max(0, index - CONTEXT_LINES), index + CONTEXT_LINES + 1)
-      .some(([sign]) => sign !== 0);
-  return all.flatMap(([sign, line], i): DiffLine[] => {
-    if (sign < 0) return [{ kind: 'green', text: `+ ${sanitizeLine(line)}` }];
-    if (sign > 0) return [{ kind: 'red', text: `- ${sanitizeLine(line)}` }];
-    // An unchanged line is shown only near a change. Each run of omitted lines becomes one `…`.
-    if (isNearChange(i)) return [{ kind: 'same', text: `  ${sanitizeLine(line)}` }];
-    const startsOmittedRun = i === 0 || isNearChange(i - 1);
-    return startsOmittedRun ? [{ kind: 'dim', text: '  …' }] : [];
+      .some((it) => typeof it !== 'string');
+  return all.flatMap((line, i): DiffLine | [] => {
+    if (typeof line !== 'string') return line;
+    if (isNearChange(i)) return { kind: 'same', text: `  ${showContext(line)}` };
+    return i === 0 || isNearChange(i - 1) ? { kind: 'dim', text: '  …' } : [];
   });
 }
 
-/** Returns null for a binary file. */
-function splitLines(file: SourceFile | undefined): string[] | null {
-  if (!file) return [];
-  const text = file.bytes.toString('utf8');
-  if (text.includes('\0') || !Buffer.from(text, 'utf8').equals(file.bytes)) return null;
-  return text.replace(/\n$/, '').split('\n');
+function toLine(kind: 'red' | 'green', marked: readonly DiffPart[]): DiffLine {
+  const parts = [{ text: kind === 'red' ? '- ' : '+ ' }, ...marked];
+  return { kind, text: parts.map(({ text }) => text).join(''), parts };
 }
 
-/** Keeps the indent, and removes characters that control a terminal. */
-function sanitizeLine(line: string): string {
-  const indent = /^[\t ]*/.exec(line)?.[0] ?? '';
-  return indent + oneLine(line);
+function splitLines(text: string): readonly string[] {
+  return text === '' ? [] : text.replace(/\n$/, '').split('\n');
 }

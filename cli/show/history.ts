@@ -2,46 +2,61 @@
 
 import type { Reload } from '../../crds/reload.ts';
 import type { ObservedEdit } from '../../lib/model/progress.ts';
+import { formatTime } from '../../lib/model/words.ts';
+import { explainPast, sayExplanation } from '../../lib/policy/explain.ts';
+import { describeOrigin } from '../../lib/policy/prose.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { formatDuration, renderTable } from './screen.ts';
 
 /**
  * Renders one line for each rollout, newest first. For an open rollout, `TOOK` is the time so far.
+ * `HELM` and `CHANGE` appear only if a rollout has them.
  */
 export function renderRollouts(
   reloads: readonly Reload[],
   { wide, now }: { readonly wide: boolean; readonly now: number },
 ): string {
-  const heads = ['ROLLOUT', 'REVISION', 'OUTCOME', 'TOOK', 'APPLIED', 'AGE', 'WHY'];
-  const rows = reloads.toReversed().map(({ metadata, spec, status = {} }) => {
-    const { outcome = 'under way', startTime, completionTime, podCounts, message = '' } = status;
+  const rows = reloads.toReversed().map((reload) => {
+    const { metadata, spec, status = {} } = reload;
+    const { outcome = 'under way', completionTime, podCounts } = status;
+    const startedAt = Date.parse(status.startTime ?? metadata.creationTimestamp ?? '');
     const endMs = completionTime ? Date.parse(completionTime) : now;
-    return [
-      String(spec.rollout),
-      spec.revision,
-      status.undoneIn === undefined ? outcome : `Undone in ${status.undoneIn}`,
-      startTime ? formatDuration(endMs - Date.parse(startTime)) : '',
-      podCounts ? `${podCounts.applied}/${podCounts.assigned}` : '',
-      metadata.creationTimestamp
-        ? formatDuration(now - Date.parse(metadata.creationTimestamp))
-        : '',
-      describeRollout(spec),
-      ...(wide ? [spec.from ?? '', message] : []),
-    ];
+    const { helm, summary, reason } = spec;
+    const result = { ...explainPast(reload), details: [] };
+    return {
+      ROLLOUT: String(spec.rollout),
+      STARTED: Number.isNaN(startedAt) ? '' : formatTime(startedAt - (startedAt % 1000)),
+      REVISION: spec.revision,
+      OUTCOME: status.undoneIn === undefined ? outcome : `Undone in ${status.undoneIn}`,
+      TOOK: Number.isNaN(startedAt) ? '' : formatDuration(endMs - startedAt),
+      APPLIED: podCounts ? `${podCounts.applied}/${podCounts.assigned}` : '',
+      HELM: helm ? [helm.release, helm.revision].filter(Boolean).join(' ') : '',
+      CHANGE: status.change ?? spec.change ?? '',
+      MANAGER: spec.changedBy ?? '',
+      WHY: summary ? `${summary}: ${reason}` : reason,
+      ...(wide && { FROM: spec.from ?? '', MESSAGE: sayExplanation(result, Infinity) }),
+    } as Readonly<Record<string, string>>;
   });
-  return renderTable(wide ? [...heads, 'FROM', 'MESSAGE'] : heads, rows);
+  const isShown = (head: string) =>
+    (head !== 'HELM' && head !== 'CHANGE') || rows.some((row) => row[head] !== '');
+  const heads = Object.keys(rows[0] ?? {}).filter(isShown);
+  return renderTable(
+    heads,
+    rows.map((row) => heads.map((head) => row[head] ?? '')),
+  );
 }
 
-/** What a recorded rollout changed, and its cause. */
-export function describeRollout({ reason, changedBy, summary }: Reload['spec']): string {
-  const cause = withEditor(reason, changedBy);
-  return summary ? `${oneLine(summary)}: ${cause}` : cause;
+/** What a recorded rollout changed, its cause, and its origin. */
+export function describeRollout(spec: Reload['spec']): string {
+  const origin = describeOrigin({ spec });
+  const cause = origin ? `${spec.reason} (${origin})` : spec.reason;
+  return spec.summary ? `${oneLine(spec.summary)}: ${cause}` : cause;
 }
 
-/** Adds the editor to the cause of a rollout: `the sources changed (edited by helm)`. */
+/** Adds the field manager to the cause of a rollout: `the sources changed (by helm)`. */
 export function withEditor(message: string, changedBy: string | undefined): string {
-  return changedBy ? `${message} (edited by ${changedBy})` : message;
+  return changedBy ? `${message} (by ${changedBy})` : message;
 }
 
 /**

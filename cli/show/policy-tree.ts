@@ -8,7 +8,9 @@ import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { RATE_UNITS, sayShortened, sayStart } from '../../lib/model/words.ts';
+import { type Explanation, explain, explainPast, listLines } from '../../lib/policy/explain.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { splitClauses } from '../../lib/text/clauses.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
@@ -17,7 +19,7 @@ import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
 import { describeChangedFile } from '../cluster/reads.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { findFleetPlace, isAlarming } from './change-progress.ts';
-import { withEditor } from './history.ts';
+import { describeRollout } from './history.ts';
 import { type Branch, type Colour, formatDuration, type Piece, progressBar } from './screen.ts';
 
 /**
@@ -28,6 +30,8 @@ export type PolicySnapshot = {
   readonly policy: ReloadPolicy;
   readonly reload: Reload | null;
   readonly pods: readonly ObservedPod[] | Problem;
+  /** Without it, the tree explains the status alone. */
+  readonly explanation?: Explanation;
 };
 
 const PHASE_COLOURS: Readonly<Record<NonNullable<ReloadPolicyStatus['phase']>, Colour>> = {
@@ -37,14 +41,16 @@ const PHASE_COLOURS: Readonly<Record<NonNullable<ReloadPolicyStatus['phase']>, C
   Degraded: 'red',
 };
 
-export function buildPolicyTree({ policy, reload, pods: podsOrProblem }: PolicySnapshot): Branch {
+export function buildPolicyTree(snapshot: PolicySnapshot): Branch {
+  const { policy, reload, pods: podsOrProblem, explanation = explain(policy) } = snapshot;
   const pods = podsOrProblem instanceof Problem ? [] : podsOrProblem;
   const { metadata, status = {} } = policy;
-  const { phase, message, stableRevision, candidateRevision } = status;
+  const { phase, stableRevision, candidateRevision } = status;
+  const message = phase ? [...listLines(explanation), ...explanation.details] : [];
   const rollout = rolloutBranch(policy, reload, pods);
   // During a rollout, the pods are shown below their waves.
   const podList = candidateRevision ? [] : podListBranch(pods, status);
-  return {
+  const tree: Branch = {
     line: [
       ['bold', metadata.name],
       '  ',
@@ -64,6 +70,18 @@ export function buildPolicyTree({ policy, reload, pods: podsOrProblem }: PolicyS
         ? [{ line: ['pods are not known'], message: podsOrProblem.message }]
         : podList),
     ],
+  };
+  const said = message.join(' ').toLowerCase();
+  return { ...tree, branches: (tree.branches ?? []).map((it) => withoutRepeats(it, said)) };
+}
+
+/** Drops each message whose main clause the explanation has already, such as a pod's refusal. */
+function withoutRepeats(branch: Branch, said: string): Branch {
+  const isNew = (text: string) => !said.includes((splitClauses(text)[0] ?? '').toLowerCase());
+  return {
+    ...branch,
+    message: [branch.message ?? []].flat().filter(isNew),
+    branches: (branch.branches ?? []).map((it) => withoutRepeats(it, said)),
   };
 }
 
@@ -92,13 +110,13 @@ function rolloutBranch(
 ): Branch | null {
   const { rollout = 0, outcome, candidateRevision, waves = [] } = status;
   if (rollout === 0) return null;
-  const startCause = withEditor(sayStart(rememberedIn(status).startedBy), reload?.spec.changedBy);
+  const reason = sayStart(rememberedIn(status).startedBy);
+  const startCause = reload ? describeRollout({ ...reload.spec, reason }) : reason;
   const name = `${metadata.name}-${rollout}  `;
-  if (!candidateRevision)
-    return {
-      line: [name, ...outcomeText(outcome)],
-      message: reload?.status?.message ?? startCause,
-    };
+  if (!candidateRevision) {
+    const why = reload && explainPast(reload).why;
+    return { line: [name, ...outcomeText(outcome)], message: [startCause, ...(why ? [why] : [])] };
+  }
   const waveIndexes = waveIndexByPod(pods, status);
   const openedWaves = waves.map((wave, i): Branch => {
     const isOpen = i === waves.length - 1;

@@ -5,7 +5,7 @@ import { Option } from 'commander';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { printYaml } from '../manifests/yaml-documents.ts';
 
-export type Colour = 'green' | 'red' | 'yellow' | 'cyan' | 'dim' | 'bold';
+export type Colour = 'green' | 'red' | 'yellow' | 'cyan' | 'dim' | 'bold' | 'inverse';
 export type Paint = (colour: Colour, text: string) => string;
 
 export const plain: Paint = (_, text) => text;
@@ -99,10 +99,10 @@ export { duration as formatDuration } from '../dashboard/page/words.mjs';
 /** A part of a line: plain text, or [colour, text]. */
 export type Piece = string | readonly [Colour, string];
 
-/** A node of the tree: its line, a message below the line, and its children. */
+/** A node of the tree: its line, messages below the line, and its children. */
 export type Branch = {
   readonly line: readonly Piece[];
-  readonly message?: string | undefined;
+  readonly message?: string | readonly string[] | undefined;
   readonly branches?: readonly Branch[];
 };
 
@@ -128,9 +128,8 @@ function renderBranch(
 ): string[] {
   const columns = options.columns ?? Infinity;
   const indent = `${prefix}${branches.length > 0 ? '│  ' : '   '}`;
-  const messageLines = message
-    ? wrapText(oneLine(message), Math.max(MIN_MESSAGE_COLUMNS, columns - indent.length))
-    : [];
+  const width = Math.max(MIN_MESSAGE_COLUMNS, columns - indent.length);
+  const messageLines = [message || []].flat().flatMap((it) => wrapText(oneLine(it), width));
   const childLines = branches.flatMap((branch, i) => {
     const [connector, below] = i === branches.length - 1 ? ['└─ ', '   '] : ['├─ ', '│  '];
     return renderBranch(branch, prefix + connector, prefix + below, options);

@@ -4,9 +4,9 @@
  */
 
 import { hash } from 'node:crypto';
-import { HELM_RELEASE } from '../../cli/cluster/workloads.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { HELM_RELEASE } from '../../lib/policy/last-edit.ts';
 import { revisionName } from '../../lib/sources/content.ts';
 import { GENERATED_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { metadataFor } from './fake-pods.ts';

@@ -212,7 +212,7 @@ function promisesOfRollback(facts: Facts, stable: string): Promises {
 function promisesOfQuarantine(facts: Facts): Promises {
   // The quarantine keeps only the beginning of a long message.
   const hasQuarantineMessage = facts.quarantined.some(({ message }) =>
-    facts.message.includes(message.replace(/…$/, '')),
+    facts.message.includes(message.replace(/…$|; .*/, '')),
   );
   return {
     'the operator saw it': facts.seen,

@@ -1,26 +1,23 @@
 /** The commands that a status can advise. The rows of reasons.ts choose them by name. */
 
 /** The names that a command may need. */
-export type CommandArguments = {
+type CommandArguments = {
   readonly policy: string;
   readonly namespace: string;
   /** The operator's namespace, if the whole cluster is frozen. */
   readonly frozenNamespace?: string | undefined;
   /** The sources still have a revision that was refused. */
   readonly isRefused?: boolean;
-  /** Sidecars have found that they cannot reload their apps with the policy's handle. */
-  readonly isHandleUnusable?: boolean;
 };
 
 /**
- * `name` is the first of the reason's `names`, and `text` is its text. `isRevoked`: a revert would
- * bring back a revoked Secret. Null: the reason's own message has the command.
+ * `name` is the first of the reason's `names`, and `text` is its text. Null: the reason's own
+ * message has the command.
  */
 type Say = (
   given: CommandArguments & {
     readonly name: string;
     readonly text?: string;
-    readonly isRevoked?: boolean;
   },
 ) => string | null;
 
@@ -62,10 +59,7 @@ export type CommandName = keyof typeof COMMANDS;
 /** No status advises `retry`: it would give pods a change that has failed, or bypass a stop. */
 function sayFix(given: Parameters<Say>[0]): string | null {
   if (!given.isRefused) return sayReload('to check the policy', 'doctor')(given);
-  const step = given.isRevoked
-    ? 'fix the change, and keep the new Secret'
-    : 'fix or revert the change';
-  return sayReload(`${step}: to see it`, 'diff')(given);
+  return sayReload('fix or revert the change: to see it', 'diff')(given);
 }
 
 function sayReload(purpose: string, verb: string): Say {

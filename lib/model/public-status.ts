@@ -53,8 +53,6 @@ export function toPublicReason(code: string): PublicReason {
 export type Finding = {
   readonly reason: FindingReason;
   readonly text: string;
-  /** The text names a command to run, so the message needs no other. This is not stored. */
-  readonly hasCommand?: boolean;
 };
 
 export type Condition = {

@@ -164,14 +164,18 @@ const FIELDS_NOT_FROM_PROGRESS = [
 
 /** Calls the real `buildStatus` with a default public status, which has no findings. */
 function buildStatus(
-  facts: Omit<StatusFacts, 'publicStatus'>,
+  facts: Omit<StatusFacts, 'publicStatus' | 'metadata'>,
   before: undefined,
   statusFields: Partial<StatusFacts['publicStatus']> = {},
 ) {
   const { phase, reasons } = facts.progress;
   const empty = { findings: [], conditions: [], failing: [], protectedCount: 0, changesAt: null };
   return build(
-    { ...facts, publicStatus: { phase, message: sayReasons(reasons), ...empty, ...statusFields } },
+    {
+      ...facts,
+      metadata: { name: 'web', namespace: 'shop' },
+      publicStatus: { phase, message: sayReasons(reasons), ...empty, ...statusFields },
+    },
     before,
   );
 }

@@ -27,7 +27,7 @@ import type { ObservedSource } from '../sources/read.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 import { cut, shortenDigests } from '../text/cut.ts';
 import { countReads } from './count-reads.ts';
-import { toStatusProse } from './prose.ts';
+import { sayStatus } from './explain.ts';
 
 const VERDICTS = {
   pass: 'Pass',
@@ -48,6 +48,7 @@ export function hasOtherDigestKey({ memory }: ReloadPolicyStatus, ownDigestKey: 
 }
 
 export type StatusFacts = {
+  readonly metadata: { readonly name: string; readonly namespace: string };
   readonly progress: Progress;
   readonly generation: number;
   readonly change?: string | undefined;
@@ -80,7 +81,6 @@ export function buildStatus(
   const { progress, publicStatus, generation, gates = [], deliveries = [] } = facts;
   const stored = storeProgress(progress);
   const { phase } = progress;
-  const message = toStatusProse(publicStatus.message, progress, facts.memory);
   const { reasons = [] } = stored;
   // Findings change the public phase and reasons. The planner's own are then kept in the memory.
   const findings = publicStatus.findings.map(({ reason, text }) => ({ reason, text }));
@@ -88,12 +88,13 @@ export function buildStatus(
   const nonEmptyMemory = Object.entries(facts.memory).filter(
     ([, value]) => typeof value !== 'object' || Object.keys(value).length > 0,
   );
-  return {
+  const status: ReloadPolicyStatus = {
     observedGeneration: generation,
     ...(facts.change !== undefined && { change: facts.change }),
     ...stored,
     phase: publicStatus.phase,
-    message,
+    // The explanation shows this text only if it does not know the reasons.
+    message: shortenDigests(publicStatus.message),
     reasons: [...cutTexts(findings), ...reasons].slice(0, REASONS_MAX),
     ...(facts.sourceRevision !== undefined && { sourceRevision: facts.sourceRevision }),
     revisions: facts.revisions.map(revisionInStatus),
@@ -110,12 +111,14 @@ export function buildStatus(
       gates: gates.map(toGateStatus),
     }),
     failedPods: listFailedPods(facts),
-    conditions: buildConditions(facts, message, before),
+    conditions: buildConditions(facts, '', before),
     memory: {
       progress: { ...stored.memory?.progress, ...(hasFindings && { phase, reasons }) },
       ...cutTexts(Object.fromEntries(nonEmptyMemory)),
     },
   };
+  const message = sayStatus({ metadata: facts.metadata, status }, MESSAGE_MAX);
+  return { ...status, message, conditions: buildConditions(facts, message, before) };
 }
 
 function toGateStatus({ gate, kind, message, rates, isUnjudged }: GateVerdict) {
@@ -147,7 +150,7 @@ function buildConditions(
       ...condition,
       reason: toPublicReason(condition.reason),
       message:
-        condition.message === publicStatus.message
+        condition.type !== 'Protected' && condition.message === publicStatus.message
           ? message
           : cut(shortenDigests(condition.message), MESSAGE_MAX),
       observedGeneration: generation,

@@ -7,7 +7,7 @@ import type { Progress } from '../model/situation.ts';
 import type { SourceContent } from '../sources/content.ts';
 import { cut } from '../text/cut.ts';
 import { buildStatus } from './policy-status.ts';
-import { summarizeChange, toProse, toStatusProse } from './prose.ts';
+import { summarizeChange, toProse } from './prose.ts';
 
 const DIGEST = 'f963294a80318eb1';
 const NOTES = { summary: 'ConfigMap web, a.conf' };
@@ -32,6 +32,7 @@ test('no reason and no scenario puts a long digest into a message, and fields ke
     .map((message) => message.replaceAll(/\br\d+(-\w+)*\b(?!")/g, DIGEST));
   assert.ok(ofScenarios.length > 100);
   const rest = {
+    metadata: { name: 'web', namespace: 'shop' },
     generation: 1,
     memory: NOTES,
     revisions: [],
@@ -74,17 +75,17 @@ test('a revision without a letter is cut too', () => {
   assert.equal(toProse(`back on ${stable}`, { ...ROLLING, stable }), 'back on 12345678');
 });
 
-test('a failure names its rollout, the change, the probe and its answer', () => {
+test('a failure names the probe and its answer', () => {
   const failedProbe = { pod: 'web-1', kind: 'readiness', answer: 'GET / answered 503' };
   const say = (failure: PodFailure, text = failure.message) =>
-    toStatusProse(text, { ...aFailure(text), podFailures: [failure] }, { ...NOTES, failedProbe });
+    toProse(text, { ...aFailure(text), podFailures: [failure] }, { failedProbe });
   assert.equal(
     say({
       pod: 'web-1',
       message: 'web-1 failed its readiness probe after the reload',
       probe: 'readiness',
     }),
-    'rollout 3 (ConfigMap web, a.conf): web-1 failed its readiness probe after the reload (GET / answered 503)',
+    'web-1 failed its readiness probe after the reload (GET / answered 503)',
   );
   assert.match(
     say({ pod: 'web-1', message: `web-1 runs ${DIGEST}` }, `web-1 runs ${DIGEST}; more`),
@@ -93,22 +94,6 @@ test('a failure names its rollout, the change, the probe and its answer', () => 
   assert.doesNotMatch(say({ pod: 'web-10', message: 'web-10 is not Ready' }), /503/);
   const long = 'any words; '.repeat(30);
   assert.match(say({ pod: 'web-1', message: long }, cut(long, 180)), /503\)$/);
-});
-
-test('a message about something else does not name the last rollout', () => {
-  const paused = { ...aFailure('no'), reasons: [{ reason: 'PolicyPaused' }] } as const;
-  assert.equal(toStatusProse('paused', paused, NOTES), 'paused');
-});
-
-test('a message that is read back from the status does not grow', () => {
-  const once = toStatusProse('unknown', ROLLING, NOTES);
-  const reasons = [{ reason: 'Unclassified', text: once }] as const;
-  assert.equal(toStatusProse(once, { ...ROLLING, reasons }, NOTES), once);
-});
-
-test('the subject never pushes the command out of a long message', () => {
-  for (const length of [450, 490, 512])
-    assert.match(toStatusProse('run kubectl'.padStart(length, 'x'), ROLLING, NOTES), /kubectl$/);
 });
 
 test('a summary has the changed keys of a ConfigMap, and no key of a Secret', () => {

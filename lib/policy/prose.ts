@@ -3,8 +3,9 @@
  * the answer of a failed probe, and shortens digests. No decision depends on the result.
  */
 
-import { LISTED_MESSAGE_MAX, MESSAGE_MAX } from '../../crds/kind.ts';
+import { LISTED_MESSAGE_MAX } from '../../crds/kind.ts';
 import type { Memory } from '../../crds/memory.ts';
+import type { Reload } from '../../crds/reload.ts';
 import { isHealthFailure } from '../model/reasons.ts';
 import type { Progress } from '../model/situation.ts';
 import { findSource, type SourceContent } from '../sources/content.ts';
@@ -12,7 +13,7 @@ import { cut, shortenDigests } from '../text/cut.ts';
 import { oneLine } from '../text/one-line.ts';
 
 /** What the status remembers about the last rollout, only for its messages. */
-export type RolloutNotes = Pick<Memory, 'summary' | 'failedProbe'>;
+type RolloutNotes = Pick<Memory, 'failedProbe'>;
 
 const SUMMARY_MAX = 120;
 const MAX_LISTED = 2;
@@ -53,37 +54,27 @@ export function nameRollout(rollout: number, summary: string | undefined): strin
   return summary ? `rollout ${rollout} (${oneLine(summary)})` : `rollout ${rollout}`;
 }
 
+/**
+ * Where a change comes from, as far as its objects tell: `Helm revision 7 of shop`, or
+ * `change 3f2a9c1, by argocd-controller`. A field manager is a tool, and never a person.
+ */
+export function describeOrigin({ spec, status }: Pick<Reload, 'spec' | 'status'>): string {
+  const { helm, changedBy } = spec;
+  const change = status?.change ?? spec.change;
+  const parts = [
+    helm && `Helm ${helm.revision ? `revision ${helm.revision} of` : 'release'} ${helm.release}`,
+    change && `change ${change}`,
+    changedBy && !(helm && changedBy === 'helm') && `by ${changedBy}`,
+  ];
+  return oneLine(parts.filter(Boolean).join(', '));
+}
+
 /** Shortens digests. While the reasons report unhealthy pods, it adds the probe's answer. */
 export function toProse(message: string, progress: Progress, notes: RolloutNotes = {}): string {
   const { stable, candidate, quarantined, reasons, podFailures } = progress;
   const reportsPods = reasons.some(({ reason }) => isHealthFailure(reason));
   const prose = reportsPods ? toFailureProse(message, podFailures, notes) : message;
   return shortenDigests(prose, [stable, candidate, ...quarantined.map(({ revision }) => revision)]);
-}
-
-/**
- * The policy's message. Additions that do not fit are left out, because its end says what to do.
- */
-export function toStatusProse(message: string, progress: Progress, notes: RolloutNotes): string {
-  // The reason `Unclassified` quotes an earlier message, which has its subject already.
-  const needsSubject = isAboutRollout(progress) && progress.reasons[0]?.reason !== 'Unclassified';
-  const sayWith = (added: RolloutNotes) => {
-    const prose = toProse(message, progress, added);
-    return needsSubject ? `${nameRollout(progress.rollout, added.summary)}: ${prose}` : prose;
-  };
-  const longestFirst = [sayWith(notes), sayWith({ ...notes, summary: '' }), sayWith({})];
-  const fitting = longestFirst.find(({ length }) => length <= MESSAGE_MAX);
-  return fitting ?? cut(shortenDigests(message), MESSAGE_MAX);
-}
-
-/** The last rollout is under way, or the reasons still report its failure. */
-function isAboutRollout({ rollout, candidate, quarantined, reasons }: Progress): boolean {
-  if (rollout === 0) return false;
-  if (candidate !== null) return true;
-  // An undo quarantines the revision of an earlier rollout.
-  const failure = quarantined.findLast((it) => it.rollout === rollout && it.reason !== 'Undone');
-  if (failure === undefined) return false;
-  return reasons.some((it) => it.reason === failure.reason && it.revision === failure.revision);
 }
 
 /**

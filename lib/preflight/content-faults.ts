@@ -62,15 +62,15 @@ function percentIn(limit: string): number {
   return Number.parseFloat(limit);
 }
 
+const LEAVES_EMPTY = 'the edit leaves it empty. If that is intended, add Empty to preflight.allow';
+
 function findEmptiedOrGrown(
   before: Source,
   after: Source,
   { maxGrowth, allow }: Limits,
 ): readonly string[] {
   if (after.files.length === 0 && before.files.length > 1 && !allow.includes('Empty'))
-    return [
-      `${before.kind} ${before.name}: the edit leaves it empty (preflight.allow: Empty allows this)`,
-    ];
+    return [`${before.kind} ${before.name}: ${LEAVES_EMPTY}`];
   const files = new Map(after.files.map((file) => [file.key, file]));
   const maxGrowthFactor = 1 + percentIn(maxGrowth) / 100;
   return before.files.flatMap((oldFile) => {
@@ -79,9 +79,7 @@ function findEmptiedOrGrown(
     // A removed key is an ordinary edit: the first pod shows whether it was needed.
     if (newFile === undefined) return [];
     if (isBlank(newFile) && !isBlank(oldFile))
-      return allow.includes('Empty') || isOneLine(oldFile)
-        ? []
-        : [`${label}: the edit leaves it empty (preflight.allow: Empty allows this)`];
+      return allow.includes('Empty') || isOneLine(oldFile) ? [] : [`${label}: ${LEAVES_EMPTY}`];
     const isSmall = newFile.bytes.length <= SMALL_BYTES;
     const hasGrownTooMuch = newFile.bytes.length / oldFile.bytes.length > maxGrowthFactor;
     if (isSmall || !hasGrownTooMuch) return [];

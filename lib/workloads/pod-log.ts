@@ -38,6 +38,23 @@ function isErrorLine(line: string): boolean {
   return (ERROR_WORDS.test(line) || EXCEPTION.test(line)) && !ACCESS_LOG_LINE.test(line);
 }
 
+const FATAL_WORDS = /\b(emerg|fatal|panic|crit|critical)\b/i;
+
+/**
+ * The line that most likely says why the app failed. A fatal error wins over an exception, and an
+ * exception over other errors. Later errors tend to follow from the first one, but a stack trace
+ * ends with its cause.
+ */
+export function findCauseLine(lines: readonly string[]): string | undefined {
+  // The frames of a stack trace are indented.
+  const errors = lines.filter((line) => /^\S/.test(line) && isErrorLine(line));
+  return (
+    errors.find((line) => FATAL_WORDS.test(line)) ??
+    errors.findLast((line) => EXCEPTION.test(line)) ??
+    errors[0]
+  );
+}
+
 type Suspicion = {
   /** The container that the policy's handle names. */
   readonly named?: string | undefined;

@@ -4,7 +4,6 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { MESSAGE_MAX } from '../../crds/kind.ts';
 import { MEMORY_VERSION, readMemory } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -12,8 +11,6 @@ import { alwaysReplacesPods, isGenerated } from '../../lib/inject/claim.ts';
 import { usersOf } from '../../lib/inject/identity.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import type { CommandArguments } from '../../lib/model/advised-commands.ts';
-import { withNextCommand } from '../../lib/model/next-command.ts';
 import { isQuarantined } from '../../lib/model/progress.ts';
 import { FINDINGS } from '../../lib/model/public-status.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
@@ -97,6 +94,7 @@ export async function record(
       acceptsUndo(observed, progress, context.reloads.list(policy.metadata.namespace)),
   });
   const facts: StatusFacts = {
+    metadata: policy.metadata,
     progress,
     ...observed.judged,
     memory: buildMemory(observed, planned, input, context),
@@ -106,12 +104,7 @@ export async function record(
     pods: situation.pods,
     sourceRevision: situation.lastRead,
     departing: input.departing.length,
-    publicStatus: withNextCommand(
-      publicStatus,
-      progress.reasons,
-      findCommandArguments(observed, progress, context),
-      MESSAGE_MAX,
-    ),
+    publicStatus,
     assignments,
     gates,
     now: situation.now,
@@ -150,6 +143,8 @@ function buildMemory(
     names: observed.names,
     ...(fleet && { fleet }),
     ...collectNotes(observed, progress, context.cache.probeLookups.get(policy.metadata.uid)),
+    remarks: [input.otherVerdict, input.unreadEntry].filter((it) => it != null),
+    ...(context.freezes.get(context.namespace) != null && { frozenNamespace: context.namespace }),
     ...(situation.harm && { harm: situation.harm }),
     ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
     ...(whyAllLive(input) !== null && { readsLive: true }),
@@ -333,22 +328,6 @@ function findMissingTarget(
 /** The pod still serves, though it is detached or terminating. */
 function isBeingRemoved(pod: Pod): boolean {
   return pod.readySince !== undefined && pod.isJob !== true && !isTargetPod(pod);
-}
-
-function findCommandArguments(
-  observed: Observed,
-  progress: Progress,
-  context: ActContext,
-): CommandArguments {
-  const { policy, reading } = observed;
-  const live = reading.kind === 'present' ? reading.revision.name : policy.status?.sourceRevision;
-  const isClusterFrozen = context.freezes.get(context.namespace) != null;
-  return {
-    policy: policy.metadata.name,
-    namespace: policy.metadata.namespace,
-    frozenNamespace: isClusterFrozen ? context.namespace : undefined,
-    isRefused: progress.quarantined.some(({ revision }) => revision === live),
-  };
 }
 
 /** The fields whose changes are written at most once in COUNTS_INTERVAL_MS. */

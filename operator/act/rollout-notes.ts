@@ -1,11 +1,14 @@
 /**
- * Collects what the messages say about the last rollout: what it changes, and which probe failed.
+ * Collects the facts that only the explanation of a rollout needs: what it changes, how many pods
+ * it has reached, and which probe failed.
  */
 
-import type { Millis, Progress } from '../../lib/model/situation.ts';
-import { type RolloutNotes, summarizeChange } from '../../lib/policy/prose.ts';
+import type { Memory } from '../../crds/memory.ts';
+import type { Millis, Progress, Situation, TargetPod } from '../../lib/model/situation.ts';
+import { summarizeChange } from '../../lib/policy/prose.ts';
 import type { FailedProbe } from '../../lib/workloads/failed-probe.ts';
 import type { Observed } from '../observe/observe.ts';
+import { runsOrIsAskedFor } from '../plan/pods/index.ts';
 
 export type ProbeLookup = {
   readonly rollout: number;
@@ -18,15 +21,23 @@ export type ProbeLookup = {
  * The notes stay in the status until the next rollout, because the candidate's content does not.
  */
 export function collectNotes(
-  { policy: { status }, contents }: Observed,
+  observed: Observed,
   progress: Progress,
   lookup: ProbeLookup | undefined,
-): RolloutNotes {
-  const kept = status?.rollout === progress.rollout ? status.memory : undefined;
+): Pick<Memory, 'summary' | 'failedProbe' | 'reach' | 'leftStable'> {
+  const { policy, contents, situation } = observed;
+  const kept = policy.status?.rollout === progress.rollout ? policy.status.memory : undefined;
   const summary = kept?.summary ?? summarize(progress, contents);
   const found = lookup?.rollout === progress.rollout ? lookup.probe : null;
   const failedProbe = found ?? kept?.failedProbe;
-  return { ...(summary && { summary }), ...(failedProbe && { failedProbe }) };
+  const reach = isStopping(situation.progress, progress) ? countReach(situation) : kept?.reach;
+  const leftStable = noteLeftStable(observed, progress);
+  return {
+    ...(summary && { summary }),
+    ...(failedProbe && { failedProbe }),
+    ...(reach && { reach }),
+    ...(leftStable && { leftStable }),
+  };
 }
 
 function summarize(
@@ -37,4 +48,64 @@ function summarize(
   if (from === undefined || to === undefined) return '';
   const workloads = releases.filter((it) => it.rollout === rollout).map(({ owner }) => owner);
   return summarizeChange(from.sources, to.sources, [...new Set(workloads)]);
+}
+
+/** The rollout fails or is taken back in this reconcile, so its pods still have the candidate. */
+function isStopping(before: Progress | null, after: Progress): boolean {
+  if (before?.rollout !== after.rollout || before.candidate === null) return false;
+  if (after.candidate === null) return after.outcome !== 'Succeeded';
+  return before.failed === null && after.failed !== null;
+}
+
+/** `of` counts the replicas, without the extra pods of a rolling update. */
+function countReach({ pods, workloads, progress }: Situation): Memory['reach'] {
+  const reached = progress === null ? 0 : listCanaries(pods, progress).length;
+  // The pods that had the candidate may be gone.
+  if (reached === 0) return undefined;
+  const wanted = new Map(workloads.map((it) => [it.name, it.wanted]));
+  const others = pods.filter(({ owner = '' }) => !wanted.has(owner));
+  const replicas = wanted.values().reduce((sum, count) => sum + count, others.length);
+  return { pods: reached, of: Math.max(reached, replicas) };
+}
+
+/** The pods that have got the change of this rollout. */
+export function listCanaries(
+  pods: readonly TargetPod[],
+  { candidate, stable, releases, rollout }: Progress,
+): readonly TargetPod[] {
+  const templates = releases.filter((it) => it.rollout === rollout).map((it) => it.template);
+  const hasTemplate = ({ template = '' }: TargetPod) => templates.includes(template);
+  // If only a template changes, all pods have the candidate's revision.
+  if (candidate === null || (candidate === stable && templates.length > 0))
+    return pods.filter(hasTemplate);
+  return pods.filter((pod) => {
+    // A pod that reads none of the changed keys fits both revisions.
+    const fitsStable = candidate !== stable && pod.pin?.on?.includes(stable ?? '') === true;
+    if (fitsStable) return hasTemplate(pod);
+    const isPinned = pod.pin?.on?.includes(candidate) === true;
+    return isPinned || runsOrIsAskedFor(pod, candidate) || pod.refused?.revision === candidate;
+  });
+}
+
+/** When the user's objects first asked for something that is not stable. Later edits keep it. */
+function noteLeftStable(
+  { policy: { status }, reading, situation }: Observed,
+  progress: Progress,
+): Memory['leftStable'] {
+  const { progress: before, lastRead, now } = situation;
+  if (!hasPendingChange(progress, lastRead)) return undefined;
+  const hasNewStable =
+    before?.stable !== progress.stable ||
+    (before.candidate !== null && progress.outcome === 'Succeeded');
+  if (!hasNewStable && hasPendingChange(before, status?.sourceRevision))
+    return status?.memory?.leftStable;
+  if (reading.kind !== 'present' || lastRead === progress.stable) return { at: now };
+  const at = Math.max(0, ...reading.editedAt.values()) || now;
+  return { at, ...(reading.changedBy !== null && { manager: reading.changedBy }) };
+}
+
+function hasPendingChange({ stable, releases, reasons }: Progress, live: string | undefined) {
+  const hasEdit = stable !== null && live !== undefined && live !== stable;
+  const isWaiting = reasons.some(({ reason }) => reason === 'RevisionWaits');
+  return hasEdit || isWaiting || releases.some(({ isPassed }) => !isPassed);
 }

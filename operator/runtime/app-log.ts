@@ -16,6 +16,7 @@ import { findFailedContainer, readFailedLog } from '../../lib/workloads/pod-log.
 import { commandMountPath } from '../../lib/workloads/pod-marks.ts';
 import { hasSecret } from '../../lib/workloads/pod-spec.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
+import { listCanaries } from '../act/rollout-notes.ts';
 import type { Observed } from '../observe/observe.ts';
 import type { Context } from './context.ts';
 import { findNewFailure } from './new-failure.ts';
@@ -97,6 +98,8 @@ export async function keepFailedLog(
   const chosen = failing ?? canaries[0];
   const pod = chosen && pods.get(chosen.uid);
   if (chosen === undefined || pod === undefined) return;
+  // A command has refused the files, and the app never got them. Its log has only usual traffic.
+  if (chosen.refused?.isUnfired && chosen.ready && listHandleCommands(policy).length > 0) return;
   // The log of a reloaded pod also has the errors of earlier rollouts. A replaced pod may have
   // logged its error before this rollout began.
   const { startedAt } = situation.progress;
@@ -109,19 +112,6 @@ export async function keepFailedLog(
   if (!log || log.lines.length === 0) return;
   const lines = [...quoteShapes(situation.measured), ...log.lines];
   cache.logsToEncrypt.set(policy.metadata.uid, { rollout, log: { ...log, lines } });
-}
-
-/** If only a template changes, all pods have the candidate's revision. */
-function listCanaries(
-  pods: readonly TargetPod[],
-  { candidate, stable, releases, rollout }: Progress,
-): readonly TargetPod[] {
-  const templates = releases.filter((it) => it.rollout === rollout).map((it) => it.template);
-  if (candidate === stable && templates.length > 0)
-    return pods.filter(({ template }) => templates.includes(template ?? ''));
-  return pods.filter(({ pin, running, refused }) =>
-    [...(pin?.on ?? []), running?.revision, refused?.revision].includes(candidate),
-  );
 }
 
 /** The log lines that a gate has found too often. Its verdict may not quote them. */

@@ -11,10 +11,9 @@ import { type ReloadPolicyStatus, stableIn } from '../../crds/reload-policy-stat
 import { hasReason } from '../../lib/inject/claim.ts';
 import { withoutRenewed } from '../../lib/inject/pin.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
-import { sayNextCommand } from '../../lib/model/next-command.ts';
 import { toPublicReason } from '../../lib/model/public-status.ts';
-import { sayReasons } from '../../lib/model/reasons.ts';
 import type { Millis } from '../../lib/model/situation.ts';
+import { sayStatus } from '../../lib/policy/explain.ts';
 import { REASONS_MAX } from '../../lib/policy/policy-status.ts';
 import { cut } from '../../lib/text/cut.ts';
 import type { SecretsUnknownError } from '../observe/installation/rights.ts';
@@ -119,17 +118,14 @@ function describeFault(
   reason: Fault,
   now: Millis,
 ): ReloadPolicyStatus {
-  const command = sayNextCommand([reason], {
-    policy: metadata.name,
-    namespace: metadata.namespace,
-  });
-  const message = cut(`${sayReasons([reason])}; ${command}`, MESSAGE_MAX);
   const isDegraded = status.phase === 'Degraded';
+  const phase = isDegraded ? 'Degraded' : 'Paused';
+  const message = sayStatus({ metadata, status: { phase, reasons: [reason] } }, MESSAGE_MAX);
   const trueConditionType = isDegraded ? 'Stalled' : 'Reconciling';
   // The planner reads its earlier reasons again when the memory is readable.
   const earlierReasons = (status.reasons ?? []).filter((it) => it.reason !== reason.reason);
   return {
-    phase: isDegraded ? 'Degraded' : 'Paused',
+    phase,
     message,
     reasons: [reason, ...earlierReasons].slice(0, REASONS_MAX),
     conditions: (['Ready', 'Reconciling', 'Stalled', 'Protected'] as const).map((type) => {

@@ -16,19 +16,16 @@ import type {
   Actions,
   Attribution,
   Progress,
-  Revision,
   RevisionRequest,
 } from '../../../lib/model/situation.ts';
-import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 import { CACHED_METADATA } from '../../../lib/policy/read-policy.ts';
 import { readAnswer } from '../../../lib/policy/request-answer.ts';
+import { whyNotKept } from '../../../lib/policy/undo-target.ts';
 import { latestEdit } from '../../../lib/sources/source-cache.ts';
 import { pickFields } from '../../../lib/text/json.ts';
 import { oneLine } from '../../../lib/text/one-line.ts';
 
-/** A message lists at most this many revisions. */
-const MAX_NAMED_REVISIONS = 5;
 /** The name and the uid are cut to these lengths, so that they fit into the policy's status. */
 const NAME_MAX = 200;
 const UID_MAX = 8;
@@ -194,27 +191,6 @@ function readRetryOrUndo(
     return { ...common, kind: 'retry', missing: null, ...(queue && { queue }) };
 
   return { ...common, kind: 'goTo', missing: whyNotKept(revision, policy, reloads) };
-}
-
-/** An Undo can only go to a revision whose content the operator has kept. */
-export function whyNotKept(
-  revision: Revision,
-  policy: ReloadPolicy,
-  reloads: readonly Reload[],
-): string | null {
-  const kept = [...keptRevisions(policy, reloads).keys()];
-  return kept.includes(revision)
-    ? null
-    : `revision "${revision}" is not kept: ${describeKept(kept)}`;
-}
-
-/** The quotes keep each name whole in the message, because a ReloadRequest needs all 16 digits. */
-function describeKept(kept: readonly Revision[]): string {
-  if (kept.length === 0) return 'none is';
-  const named = kept.slice(0, MAX_NAMED_REVISIONS).map((revision) => `"${revision}"`);
-  const omitted = kept.length - named.length;
-  const more = omitted > 0 ? `, and ${omitted} more` : '';
-  return `the available revisions are ${named.join(', ')}${more}`;
 }
 
 /**

@@ -3,11 +3,12 @@ import { test } from 'node:test';
 import type { Memory } from '../../../crds/memory.ts';
 import { aPolicy } from '../../../lib/inject/testing/shapes.ts';
 import { revisionInStatus } from '../../../lib/policy/policy-status.ts';
+import { withStableSecrets } from '../../../lib/policy/undo-target.ts';
 import { revisionOf } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import { contentOf, sourceOf } from '../../../lib/sources/testing/a-store.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
-import { findRevoked, type RevocationInput, withStableSecrets } from './old-secrets.ts';
+import { findRevoked, type RevocationInput } from './old-secrets.ts';
 
 const STABLE = contentOf('old', 'Secret');
 const OBSERVED = [{ kind: 'Secret', name: 'web', resourceVersion: '1' } as const];

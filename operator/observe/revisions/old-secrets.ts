@@ -2,14 +2,12 @@
 
 import type { RevokedSecret } from '../../../crds/memory.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { stableIn } from '../../../crds/reload-policy-status.ts';
 import type { Progress, Revision, Situation } from '../../../lib/model/situation.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 import {
   containsContent,
   findSource,
   type RevisionContent,
-  revisionName,
   revisionOf,
 } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
@@ -112,19 +110,6 @@ export function describeRevoked(
   const namesIn = ({ sources }: NamedSources) =>
     sources.filter((it) => isRevoked(revoked, it)).map(({ name }) => name);
   return { revoked: new Map(revisions.map((it) => [it.name, namesIn(it)])) };
-}
-
-/**
- * An earlier revision's ConfigMaps with the Secrets of stable. Its own Secrets are never read
- * again.
- */
-export function withStableSecrets(
-  { status }: ReloadPolicy,
-  earlier: readonly SourceRef[],
-): NamedSources {
-  const secrets = stableIn(status)?.sources.filter(({ kind }) => kind === 'Secret') ?? [];
-  const sources = [...earlier.filter(({ kind }) => kind !== 'Secret'), ...secrets];
-  return { name: revisionName(sources), sources };
 }
 
 /** The way back of a rollout that began at zero replicas. Undefined for any other rollout. */

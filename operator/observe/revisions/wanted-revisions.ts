@@ -6,16 +6,16 @@
 
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import type { Revision, RevisionRequest } from '../../../lib/model/situation.ts';
+import type { Revision } from '../../../lib/model/situation.ts';
 import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
+import { findUndoTarget, withStableSecrets } from '../../../lib/policy/undo-target.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { addressesIn } from '../pods/selected-pods.ts';
 import { nextRequests, readRevisionRequests } from '../policies/actions-and-requests.ts';
 import { type Workloads } from '../workloads/observe-workloads.ts';
-import { withStableSecrets } from './old-secrets.ts';
 
 /** Kept revisions that a reconcile needs besides stable and the candidate, with their sources. */
 export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;
@@ -38,28 +38,6 @@ export function observeRequests(
     requests: undo ? requests.with(0, undo.request) : requests,
     wanted: new Map(undo ? [[undo.request.revision, undo.sources]] : []),
   };
-}
-
-/**
- * An undo restores only ConfigMaps, so its target may be a new revision. Null if it needs no
- * content.
- */
-export function findUndoTarget(
-  request: RevisionRequest,
-  policy: ReloadPolicy,
-  reloads: readonly Reload[],
-) {
-  const { stableRevision, candidateRevision, quarantined = [] } = policy.status ?? {};
-  // A refused revision must keep its name, so that it is refused again.
-  const known = [stableRevision, candidateRevision, ...quarantined.map((it) => it.revision)];
-  const earlier = keptRevisions(policy, reloads).get(request.revision);
-  if (earlier === undefined || known.includes(request.revision)) return null;
-  const { name, sources } = withStableSecrets(policy, earlier);
-  const missing =
-    name === stableRevision
-      ? `${request.revision} differs from the stable revision only in Secrets, and an undo restores only ConfigMaps. To undo an earlier edit of a ConfigMap, name its previous revision with --to. Write an old value into a Secret only if it is still valid`
-      : null;
-  return { request: { ...request, revision: name, missing }, sources };
 }
 
 /**

@@ -49,10 +49,11 @@ function sayChecks(view: ActiveView): string {
   return [
     `${pods} stayed Ready for ${baked}`,
     ...(isBlind ? ['no gate saw enough requests to tell whether they fail'] : []),
-    ...sayGatesOfWaves(rollout.waves),
     ...unfinished.map(
       (gate) => `the next change came before gate ${gate} had judged the last wave`,
     ),
+    // The figures come last: the one line of a success ends before them.
+    ...sayGatesOfWaves(rollout.waves),
   ].join('; ');
 }
 

@@ -238,7 +238,7 @@ function sayFailing(facts: StatusFacts, failing: Health['failing']): readonly Fi
   const text = isStableSuspect
     ? `${sinceStable.length} of ${total} pods have been failing since revision ${stable} (${example}). If that revision is the cause, ${wayBack}`
     : `${failing.length} of ${total} pods fail (${example})`;
-  return [{ reason: 'PodsFailing', text, hasCommand: advisesUndo }];
+  return [{ reason: 'PodsFailing', text }];
 }
 
 /** The last rollout has succeeded, and was not just a restart. */

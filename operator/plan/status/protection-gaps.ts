@@ -45,9 +45,7 @@ export const GAP_EFFECTS = {
   UnknownStrategy: 'none',
   NoReadinessProbe: 'none',
 } as const;
-export type Gap = Advice & { readonly reason: keyof typeof GAP_EFFECTS };
-
-type Advice = Pick<Finding, 'text' | 'hasCommand'>;
+export type Gap = Finding & { readonly reason: keyof typeof GAP_EFFECTS };
 
 /** Observations that only the status needs. No step of a rollout reads them. */
 export type StatusInput = {
@@ -117,13 +115,11 @@ export function findGaps(situation: Situation, input: StatusInput): readonly Gap
   const lacksSidecar = ({ uid }: TargetPod) =>
     input.unguarded.has(uid) && isOlderThanPolicy(uid, input);
   const inDoubt = isSourceMissing ? pods.filter(lacksSidecar) : [];
-  const fixSource = { text: 'create the missing source, or correct its name' };
+  const fixSource = 'create the missing source, or correct its name';
   if (inDoubt.length > 0)
     return sayPods('Unmanaged', inDoubt, pods, 'are not protected', fixSource);
   const unprobed = pods.filter(({ uid }) => input.unprobed?.has(uid));
-  const addProbe = {
-    text: 'add one, because they stay Ready if an edit stops the app from serving',
-  };
+  const addProbe = 'add one, because they stay Ready if an edit stops the app from serving';
   return [
     ...findWebhookGaps(situation),
     ...mistakes,
@@ -201,7 +197,7 @@ function findOldCommands(pods: readonly TargetPod[], input: StatusInput): readon
   const problem = 'were created without the present commands of the policy';
   const remedy = input.awaitingSidecar?.has(first.uid)
     ? sayHowToPin(input)
-    : { text: 'only their successors can get it, so delete each pod when that is safe' };
+    : 'only their successors can get it, so delete each pod when that is safe';
   return sayPods('CommandOutdated', affected, pods, problem, remedy);
 }
 
@@ -209,7 +205,7 @@ function findUnusableHandles(pods: readonly TargetPod[], input: StatusInput): re
   const { handleFaults, withOldCommand } = input;
   const affected = pods.filter(({ uid }) => handleFaults?.has(uid) && !withOldCommand?.has(uid));
   const [text = ''] = affected.flatMap(({ uid }) => handleFaults?.get(uid) ?? []).toSorted();
-  return sayPods('HandleUnusable', affected, pods, 'cannot be reloaded with spec.handle', { text });
+  return sayPods('HandleUnusable', affected, pods, 'cannot be reloaded with spec.handle', text);
 }
 
 function findMissingSidecars(situation: Situation, input: StatusInput): readonly Gap[] {
@@ -222,26 +218,18 @@ function findMissingSidecars(situation: Situation, input: StatusInput): readonly
   return sayPods('SidecarMissing', affected, pods, problem, why);
 }
 
-function explainMissingSidecar(pod: TargetPod, input: StatusInput): Advice {
+function explainMissingSidecar(pod: TargetPod, input: StatusInput): string {
   // A managed pod has the sidecar, but that sidecar is cut off. Any other pod has no sidecar.
   if (pod.managed)
-    return {
-      text: 'it does not reach the operator, so check the NetworkPolicies with kubectl reload doctor',
-      hasCommand: true,
-    };
-  const text = input.whyLeftOut(pod);
-  return text === null ? sayHowToAddSidecar(pod, input) : { text };
+    return 'it does not reach the operator, so check the NetworkPolicies with kubectl reload doctor';
+  return input.whyLeftOut(pod) ?? sayHowToAddSidecar(pod, input);
 }
 
-function sayHowToAddSidecar({ uid }: TargetPod, input: StatusInput): Advice {
+function sayHowToAddSidecar({ uid }: TargetPod, input: StatusInput): string {
   const harm = input.unsafeToRestart?.get(uid);
   if (harm !== undefined)
-    return {
-      text: `a restart could harm the workload, because ${HARMS[harm]}. Delete each pod when that is safe`,
-    };
-  return input.awaitingSidecar?.has(uid)
-    ? sayHowToPin(input)
-    : { text: 'their successors will get it' };
+    return `a restart could harm the workload, because ${HARMS[harm]}. Delete each pod when that is safe`;
+  return input.awaitingSidecar?.has(uid) ? sayHowToPin(input) : 'their successors will get it';
 }
 
 function findUnknownStrategies({ workloads }: Situation): readonly Gap[] {
@@ -274,7 +262,7 @@ function findUnmanagedPods(pods: readonly TargetPod[], input: StatusInput): read
   const leftOut = pods.filter(({ managed, readsLive }) => !managed && !readsLive);
   const byRemedy = Map.groupBy(
     leftOut.filter(({ uid }) => isOlderThanPolicy(uid, input)),
-    (pod) => sayHowToAddSidecar(pod, input).text,
+    (pod) => sayHowToAddSidecar(pod, input),
   );
   const older = [...byRemedy.values()].flatMap((group) => {
     const remedy = group[0] && sayHowToAddSidecar(group[0], input);
@@ -290,14 +278,13 @@ function isOlderThanPolicy(uid: Uid, input: StatusInput): boolean | undefined {
 }
 
 /** The webhook's reason. It names a pod unless all these pods have the same one. */
-function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: StatusInput): Advice {
+function explainLeftOut(pods: readonly TargetPod[], { whyLeftOut }: StatusInput): string {
   const explained = pods.filter((pod) => whyLeftOut(pod) !== null);
   const [first] = explained.toSorted(byName);
-  if (first === undefined)
-    return { text: `kubectl reload doctor ${sortedNames(pods)[0]} says why`, hasCommand: true };
+  if (first === undefined) return `kubectl reload doctor ${sortedNames(pods)[0]} says why`;
   const reason = whyLeftOut(first) ?? '';
   const isShared = pods.every((pod) => whyLeftOut(pod) === reason);
-  return { text: isShared ? reason : `in ${first.name}, ${reason}` };
+  return isShared ? reason : `in ${first.name}, ${reason}`;
 }
 
 function findUnseenSecrets({ unseen }: StatusInput): readonly Gap[] {
@@ -339,10 +326,10 @@ function usesNextStart({ deliveries = [] }: StatusInput): boolean {
   return deliveries.some(({ delivery }) => delivery === 'NextStart');
 }
 
-function sayHowToPin(input: StatusInput): Advice {
+function sayHowToPin(input: StatusInput): string {
   return usesNextStart(input)
-    ? { text: 'their successors will be pinned' }
-    : { text: `${input.pinCommand} restarts them in waves`, hasCommand: true };
+    ? 'their successors will be pinned'
+    : `${input.pinCommand} restarts them in waves`;
 }
 
 /** The gap of the `affected` pods, if there are any. */
@@ -351,11 +338,11 @@ function sayPods(
   affected: readonly TargetPod[],
   all: readonly TargetPod[],
   problem: string,
-  remedy: Advice,
+  remedy: string,
 ): readonly Gap[] {
   const names = sayNames(sortedNames(affected));
-  const text = `${affected.length} of ${all.length} pods ${problem} (${names}): ${remedy.text}`;
-  return affected.length === 0 ? [] : [{ reason, ...remedy, text }];
+  const text = `${affected.length} of ${all.length} pods ${problem} (${names}): ${remedy}`;
+  return affected.length === 0 ? [] : [{ reason, text }];
 }
 
 function sortedNames(pods: readonly TargetPod[]): readonly string[] {

@@ -122,7 +122,7 @@ function applyAction(
 }
 
 /** Why the action is refused, or null. */
-function whyActionRefused(
+export function whyActionRefused(
   view: View,
   action: Acknowledged['verb'],
   wave: number | null,

@@ -1,5 +1,6 @@
 /** What is the next step of the rollout? */
 
+export { whyActionRefused } from './actions.ts';
 export { recordArrivals } from './fleet-record.ts';
 export { findRefusal } from './new-workload.ts';
 export { plan, snapshotOf, viewOf } from './plan.ts';

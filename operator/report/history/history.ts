@@ -29,6 +29,7 @@ import { causeOf } from '../../plan/state/index.ts';
 import type { ReportCache, ReportContext } from '../report-context.ts';
 import { collectReloads } from './collect-reloads.ts';
 import { buildReloadStatus, findPodsOnCandidate, type Transition } from './reload-status.ts';
+import { readOrigin } from './rollout-origin.ts';
 
 /**
  * Keeps one Reload for each rollout, derived from the policy's status.
@@ -124,11 +125,13 @@ async function createReload(
   if (reloads.get(key)) return recentlyCreated.delete(key);
   if (recentlyCreated.get(key)) return;
   const ownerReferences = await ownersOf(policy, kube);
+  // A record without its origin is better than none.
+  const origin = await readOrigin(kube, policy, spec).catch(() => ({}));
   const reload = {
     apiVersion: API_VERSION,
     kind: 'Reload',
     metadata: { name, ownerReferences },
-    spec,
+    spec: { ...spec, ...origin },
   };
   // The Reload may exist already, while the watch does not show it yet.
   await kube.create(reloadsAt(namespace), reload).catch(nullIf('AlreadyExists'));

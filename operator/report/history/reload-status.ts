@@ -5,16 +5,18 @@
  */
 
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/kind.ts';
-import { PODS_MAX, type Reload, type ReloadStatus } from '../../../crds/reload.ts';
+import { DETAILS_MAX, PODS_MAX, type Reload, type ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Outcome } from '../../../crds/rollout.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { Millis, Progress, TargetPod } from '../../../lib/model/situation.ts';
+import { explain } from '../../../lib/policy/explain.ts';
 import { wavesOf } from '../../../lib/policy/policy-status.ts';
 import { toProse } from '../../../lib/policy/prose.ts';
 import { cut, shortenDigests } from '../../../lib/text/cut.ts';
 import { isSince, runsOrIsAskedFor } from '../../plan/pods/index.ts';
 import { DUE } from '../messages/message.ts';
+import { recallChange } from './rollout-origin.ts';
 
 /** The pods that had the candidate when a rollout ended or began to roll back. */
 export type PodsOnCandidate = {
@@ -102,7 +104,8 @@ function undoneFields(
 }
 
 /** The final fields of a record. Empty while its rollout runs. */
-function finalRecordFields({ spec, status }: Reload, transition: Transition): ReloadStatus {
+function finalRecordFields(reload: Reload, transition: Transition): ReloadStatus {
+  const { spec, status } = reload;
   const { rollout } = spec;
   const { after, targetPods, receivers } = transition;
   // The policy has not reached this number. The Reload belongs to an earlier policy of the same
@@ -125,12 +128,34 @@ function finalRecordFields({ spec, status }: Reload, transition: Transition): Re
   const podsOfRollout = keepsRevision ? replacedPods(targetPods, ownProgress) : targetPods;
   return {
     ...end,
+    ...(ownProgress === after && explanationFields(reload, transition.policy)),
     ...times,
     podCounts: countPods(podsOfRollout, ownProgress, spec.revision),
     ...(transition.pods?.rollout === rollout && { pods: transition.pods.pods }),
     conditions: finalConditions(end.outcome, end.message ?? '', transition.now),
     ...messages,
   };
+}
+
+/** The app's log is left out: everybody who may read a Reload gets this text. */
+function explanationFields(reload: Reload, policy: ReloadPolicy): ReloadStatus {
+  const { status = {} } = policy;
+  const { outcome, reasons = [] } = status;
+  if (outcome === undefined || outcome === 'Superseded') return {};
+  // After a success, further reasons describe the policy at that moment, and not the rollout.
+  const success = reasons.filter(({ reason }) => reason === 'Succeeded');
+  const own = outcome === 'Succeeded' ? { phase: 'Healthy' as const, reasons: success } : status;
+  const evidence = { change: recallChange(reload, policy) };
+  const { what, why, next, details } = explain({ ...policy, status: own }, evidence);
+  if (what === '') return {};
+  const fit = (text: string) => cut(text, MESSAGE_MAX);
+  const explanation = {
+    what: fit(what),
+    ...(why !== null && { why: fit(why) }),
+    ...(next !== null && { next: fit(next) }),
+    ...(details.length > 0 && { details: details.slice(0, DETAILS_MAX).map(fit) }),
+  };
+  return { explanation };
 }
 
 function finalConditions(
@@ -249,7 +274,7 @@ function releasedTemplates(
   if (rollout !== after.rollout || after.candidate !== revision) return {};
   const templates = after.releases
     .filter((it) => it.rollout === rollout)
-    .map(({ template }) => ({ name: template }));
+    .map(({ template, from }) => ({ name: template, from }));
   return templates.length === 0 ? {} : { templates };
 }
 

@@ -11,6 +11,9 @@ import { dueMessages, type MessageKind } from './message.ts';
 
 const awaitingApproval = aPolicy({
   rollout: 3,
+  phase: 'Paused',
+  candidateRevision: 'r2',
+  wave: 1,
   reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }],
 });
 const done = {
@@ -109,7 +112,7 @@ test('an approval message is one line and includes the command to approve', () =
   const message = dueMessages(reload, awaitingApproval, { name: 'team' }, 'prod')[0]?.message;
   assert.equal(
     message?.text,
-    'prod: shop/web, rollout 3 is waiting for approval of wave 2: kubectl reload approve web -n shop --wave 2',
+    'prod: shop/web, rollout 3: Paused in wave 1. Why: wave 2 of 3 is waiting for approval. Next step: to continue, run kubectl reload approve web -n shop --wave 2',
   );
   assert.equal(message?.reason, 'the sources changed');
   assert.equal(message?.id, 'uid-web-3-AwaitingApproval-2');

@@ -8,7 +8,13 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { Outcome } from '../../../crds/rollout.ts';
 import { readReceiverKeys } from '../../../lib/http/auth-headers.ts';
-import { nameRollout } from '../../../lib/policy/prose.ts';
+import {
+  type Explanation,
+  explain,
+  explainPast,
+  sayExplanation,
+} from '../../../lib/policy/explain.ts';
+import { describeOrigin, nameRollout } from '../../../lib/policy/prose.ts';
 import { shortenDigests } from '../../../lib/text/cut.ts';
 import { parseJsonFlag } from '../../../lib/text/json.ts';
 import { oneLine } from '../../../lib/text/one-line.ts';
@@ -16,7 +22,7 @@ import { Problem } from '../../../lib/text/problem.ts';
 
 /** The subject of a message. The last message of a rollout has its outcome as the kind. */
 export type MessageKind = (typeof MESSAGE_KINDS)[number];
-const MESSAGE_KINDS = ['Started', 'AwaitingApproval', ...Outcome.options] as const;
+const MESSAGE_KINDS = ['Held', 'Started', 'AwaitingApproval', ...Outcome.options] as const;
 
 /**
  * A message to a receiver. It is derived only from stored objects, so a repeated message has the
@@ -32,6 +38,7 @@ const Message = z.object({
   cluster: z.string().optional(),
   namespace: z.string(),
   policy: z.string(),
+  /** A held edit has no rollout, and names the last one. */
   rollout: z.number(),
   revision: z.string(),
   /** The stable revision before the rollout. */
@@ -44,7 +51,7 @@ const Message = z.object({
   /** For AwaitingApproval: the wave, and the command that approves it. */
   wave: z.number().optional(),
   command: z.string().optional(),
-  /** The whole message in one sentence, for people. */
+  /** The whole message, for people: what happened, why, and what to do. */
   text: z.string(),
 });
 
@@ -83,7 +90,7 @@ export function dueMessages(
     (step) => rankOf(step.mark) > rankOf(mark ?? DUE) && (only?.includes(step.kind) ?? true),
   );
   return due.map((step) => ({
-    message: messageOf(reload, step.kind, wave, cluster),
+    message: messageOf(reload, policy, step.kind, cluster),
     mark: step.mark,
   }));
 }
@@ -102,14 +109,15 @@ function waveToApprove(policy: ReloadPolicy | undefined, rollout: number): numbe
 
 function messageOf(
   reload: Reload,
+  livePolicy: ReloadPolicy | undefined,
   kind: MessageKind,
-  wave: number | null,
   cluster: string,
 ): Message {
   const { metadata, spec, status = {} } = reload;
   const { namespace, uid, creationTimestamp } = metadata;
   const { policy, rollout, revision, from, changedBy } = spec;
   const change = status.change ?? spec.change;
+  const wave = waveToApprove(livePolicy, rollout);
   const isApproval = kind === 'AwaitingApproval' && wave !== null;
   const isAboutEnd = kind !== 'Started' && !isApproval;
   const { completionTime, message }: typeof status = isAboutEnd ? status : {};
@@ -136,27 +144,29 @@ function messageOf(
     reason,
     ...(isApproval && { wave }),
     ...(command !== undefined && { command }),
-    text: `${subject} ${shortenDigests(describe())}`,
+    text: shortenDigests(`${subject}${describe()}`),
   };
 
   function describe(): string {
-    switch (kind) {
-      case 'Started':
-        return `began with ${revision}: ${reason}${changedBy === undefined ? '' : ` (edited by ${oneLine(changedBy)})`}`;
-      case 'AwaitingApproval':
-        return `is waiting for approval of wave ${wave}: ${command}`;
-      case 'Succeeded':
-        return `succeeded: ${reason}`;
-      case 'RolledBack':
-        return `failed, and was rolled back${from === undefined ? '' : ` to ${from}`}: ${reason}`;
-      case 'RollbackFailed':
-        return `failed, and could not be rolled back. It needs attention: ${reason}`;
-      case 'Aborted':
-        return `was aborted: ${reason}`;
-      case 'Superseded':
-        return `ended early: ${reason}`;
+    if (kind === 'Started') {
+      // The subject has the name of the change already.
+      const origin = describeOrigin({ spec: { ...spec, change: undefined } });
+      return ` began with ${revision}: ${reason}${origin && ` (${origin})`}`;
     }
+    // The command names its wave, so that an old message cannot approve a later one.
+    if (isApproval && livePolicy !== undefined)
+      return `: ${sayForReceiver({ ...explain(livePolicy), next: `to continue, run ${command}` })}`;
+    const past = explainPast(reload);
+    if (kind === 'Succeeded') return ` succeeded: ${past.what}`;
+    const next = status.explanation?.next;
+    return `: ${sayForReceiver({ ...past, next: next === undefined ? null : oneLine(next) })}`;
   }
+}
+
+const TEXT_MAX = 1500;
+
+export function sayForReceiver(explanation: Explanation): string {
+  return sayExplanation(explanation, TEXT_MAX);
 }
 
 type Body = { readonly type: string; readonly body: string };
@@ -191,7 +201,7 @@ function cloudEvent({ id, time, ...data }: Message): Body {
     id,
     source: `${cluster === undefined ? '' : `//${encodeURIComponent(cluster)}`}/apis/fleetreload.dev/namespaces/${namespace}/reloadpolicies/${policy}`,
     type: `dev.fleetreload.rollout.${kind.toLowerCase()}`,
-    subject: `${policy}-${rollout}`,
+    subject: kind === 'Held' ? policy : `${policy}-${rollout}`,
     ...(time !== undefined && { time }),
     datacontenttype: 'application/json',
     data,

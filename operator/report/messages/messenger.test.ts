@@ -11,6 +11,7 @@ import type { Reload, ReloadStatus } from '../../../crds/reload.ts';
 import type { HttpAnswer, HttpRequest } from '../../../lib/http/http-client.ts';
 import type { CallOptions } from '../../../lib/kube/client.ts';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
+import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
 import { aReload } from '../history/testing/a-shop.ts';
 import { parseMessages } from './message.ts';
 import { createMessenger } from './messenger.ts';
@@ -38,6 +39,38 @@ test('an unavailable receiver gets all messages in order when it recovers, and d
   await shop.pass(300_000);
   assert.deepEqual(shop.accepted.slice(2), ['team uid-web-3-Started', 'team uid-web-3-Succeeded']);
   assert.deepEqual(shop.reloads.get('web-3')?.status?.messages, { team: 'Ended', pager: 'Ended' });
+});
+
+test('a held edit is reported once, after an outage too, and not again by each new leader', async () => {
+  const aHeldPolicy = (uid: string, since: number) => {
+    const status = {
+      phase: 'Degraded',
+      sourceRevision: 'r2',
+      reasons: [{ reason: 'PreflightFailed', text: 'no JSON' }],
+      conditions: [{ type: 'Stalled', lastTransitionTime: new Date(since).toISOString() }],
+    };
+    const policy = {
+      metadata: { namespace: 'shop', name: 'web', uid },
+      spec: { targets: {} },
+      status,
+    };
+    return { kind: 'policy', policy } as unknown as PolicyEntry;
+  };
+  const policies = [aHeldPolicy('old', -3_600_000)];
+  const shop = aMessenger([], () => true, policies);
+  await shop.pass(1_000);
+  shop.answers.set('team', 503);
+  policies.push(aHeldPolicy('new', 0));
+  for (const status of [503, 200, 200]) {
+    shop.answers.set('team', status);
+    shop.schedule();
+    await shop.pass(300_000);
+  }
+  assert.deepEqual(shop.accepted, ['pager new-Held-r2-0', 'team new-Held-r2-0']);
+  assert.match(
+    String(shop.requests.at(-1)?.body),
+    /Held\. The edit was not rolled out\. Why: .*no JSON/,
+  );
 });
 
 test('a new leader resends an unrecorded message with the same id', async () => {
@@ -113,7 +146,7 @@ test('a message has a Standard Webhooks signature', async () => {
 });
 
 /** Two receivers, `team` and `pager`; `answers` has the status of a receiver, or of one message. */
-function aMessenger(existing: readonly Reload[], leads = () => true) {
+function aMessenger(existing: readonly Reload[], leads = () => true, policies: PolicyEntry[] = []) {
   const { time, pass } = passingTime();
   const reloads = new Map(existing.map((reload) => [reload.metadata.name, reload]));
   const answers = new Map<string, number>();
@@ -131,9 +164,10 @@ function aMessenger(existing: readonly Reload[], leads = () => true) {
       log,
       now: time.now,
       lead: { isLeading: leads },
-      policies: { get: () => undefined, list: () => [] },
+      policies: { get: () => undefined, list: () => policies },
       reloads: { get: (key) => reloads.get(key), list: () => [...reloads.values()] },
       kube: {
+        get: async () => null,
         list: async <T>(_: string, options: CallOptions = {}) => {
           const found = reloads.get(
             String(options.query?.fieldSelector).replace('metadata.name=', ''),

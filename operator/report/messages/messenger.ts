@@ -12,10 +12,11 @@ import { backoffMs, nullIf } from '../../../lib/kube/errors.ts';
 import { createQueue, type Time } from '../../../lib/kube/queue.ts';
 import { inBatches } from '../../../lib/limits/limiters.ts';
 import { byAge } from '../../../lib/policy/policy-reloads.ts';
-import { policyIn } from '../../../lib/policy/read-policy.ts';
+import { policiesIn, policyIn } from '../../../lib/policy/read-policy.ts';
 import { firstLine } from '../../../lib/text/one-line.ts';
 import { Problem } from '../../../lib/text/problem.ts';
 import type { ReportContext } from '../report-context.ts';
+import { describeHeldEdit, findHeldEdit } from './held-edits.ts';
 import {
   type Address,
   dueMessages,
@@ -45,6 +46,7 @@ export function createMessenger(context: MessengerContext, time?: Time) {
   /** By receiver: its failures in a row, and the time of the next try. */
   const outages = new Map<string, { readonly times: number; readonly until: number }>();
   const refusalsByReceiver = new Map<string, Map<string, Refusal>>();
+  const heldByReceiver = new Map<string, ReadonlySet<string>>();
   const queue = createQueue({
     workers: Math.max(1, messages.receivers.length),
     time,
@@ -55,7 +57,10 @@ export function createMessenger(context: MessengerContext, time?: Time) {
       if (now() < until) return queue.addAfter(name, until - now());
       const refusals = refusalsByReceiver.get(name) ?? new Map<string, Refusal>();
       refusalsByReceiver.set(name, refusals);
-      const outage = await deliver(receiver, refusals, context, abortController.signal);
+      const { signal } = abortController;
+      const outage =
+        (await deliver(receiver, refusals, context, signal)) ??
+        (await deliverHeld(receiver, heldByReceiver, context, signal));
       if (outage === null) {
         outages.delete(name);
         for (const refusal of refusals.values()) queue.addAfter(name, refusal.until - now());
@@ -94,7 +99,7 @@ export function createMessenger(context: MessengerContext, time?: Time) {
 }
 
 export type MessengerContext = Pick<ReportContext, 'reloads' | 'policies' | 'now' | 'log'> & {
-  readonly kube: Pick<Kube, 'list' | 'patch'>;
+  readonly kube: Pick<Kube, 'get' | 'list' | 'patch'>;
   readonly lead: Pick<ReportContext['lead'], 'isLeading'>;
   readonly messages: Messages;
   readonly ask: HttpClient;
@@ -205,6 +210,41 @@ async function deliver(
     );
     return dueMessages(reload, policy, receiver, messages.cluster);
   }
+}
+
+/** A new leader does not know which held edits were reported. It repeats only the newest. */
+const HELD_REPEAT_MS = 60_000;
+
+/** Reports each held edit once. `settled` has the ids that are done, by receiver. */
+async function deliverHeld(
+  receiver: Receiver,
+  settled: Map<string, ReadonlySet<string>>,
+  context: MessengerContext,
+  signal: AbortSignal,
+): Promise<Away | null> {
+  const { kube, lead, messages, onAnswer, now, log } = context;
+  if (receiver.only?.includes('Held') === false) return null;
+  const held = policiesIn(context.policies.list()).flatMap((policy) => {
+    const edit = follows(receiver, policy.metadata.namespace) ? findHeldEdit(policy) : null;
+    return edit === null ? [] : { ...edit, policy };
+  });
+  const known = settled.get(receiver.name);
+  const isDone = ({ id, since }: (typeof held)[number]) =>
+    known?.has(id) ?? Date.parse(since) < now() - HELD_REPEAT_MS;
+  const done = new Set(held.filter(isDone).map(({ id }) => id));
+  settled.set(receiver.name, done);
+  for (const { id, policy } of held.filter((it) => !done.has(it.id))) {
+    const message = await describeHeldEdit(kube, policy, messages.cluster);
+    if (message === null || signal.aborted || !lead.isLeading()) return null;
+    const delivery = await send(receiver, message, context, signal);
+    onAnswer(receiver.name, delivery.kind);
+    if (delivery.kind === 'away') return delivery;
+    const fields = { receiver: receiver.name, id };
+    if (delivery.kind === 'refused')
+      log.warn(fields, 'a message did not arrive: the receiver refused it');
+    done.add(id);
+  }
+  return null;
 }
 
 async function send(

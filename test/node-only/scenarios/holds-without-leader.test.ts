@@ -123,6 +123,7 @@ function planCanary(...changes: readonly Change[]): Progress {
 function toStatus(progress: Progress): ReloadPolicyStatus {
   const facts = {
     progress,
+    metadata: { name: 'web', namespace: 'shop' },
     generation: 1,
     memory: { templates: ['web-old'] },
     revisions: REVISIONS,

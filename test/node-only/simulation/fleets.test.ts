@@ -5,8 +5,7 @@
  */
 
 import { test } from 'node:test';
-import { sayNextCommand } from '../../../lib/model/next-command.ts';
-import { findFleetRule } from '../../../lib/model/reasons.ts';
+import { findFleetRule, traitsOf } from '../../../lib/model/reasons.ts';
 import type { Progress } from '../../../lib/model/situation.ts';
 import { liveRevision } from '../../../operator/plan/state/index.ts';
 import { createArmedChecks } from '../../support/armed-checks.ts';
@@ -192,9 +191,9 @@ function disturb(shops: ManyNamespaces, happening: string, random: Random): void
 }
 
 async function checkEnd(shops: ManyNamespaces, pipeline: Pipeline): Promise<void> {
-  const isAtRest = ({ progress, name }: Tenant) =>
+  const isAtRest = ({ progress }: Tenant) =>
     progress?.phase === 'Healthy' ||
-    sayNextCommand(progress?.reasons ?? [], { policy: 'web', namespace: name }) !== null;
+    (progress?.reasons ?? []).some((it) => (traitsOf(it)?.next ?? 'inMessage') !== 'inMessage');
   await shops.runs(4_000, () => shops.tenants.every(isAtRest));
   for (const tenant of shops.tenants) {
     promisesOf(tenant)(isAtRest(tenant), "every wait ends, or names a person's command");

@@ -33,8 +33,8 @@ attack(
       ),
     );
     const isRefused = async () =>
-      ((await tenant.policy(`web-${POLICIES - 1}`))?.status?.message ?? '').startsWith(
-        'the policies of this namespace need more',
+      ((await tenant.policy(`web-${POLICIES - 1}`))?.status?.message ?? '').includes(
+        'Why: the policies of this namespace need more',
       );
     await until('the last policy says that there is no room', isRefused, 300_000);
 

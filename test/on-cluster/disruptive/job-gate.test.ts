@@ -27,7 +27,7 @@ storyWithoutPermission(
     );
     assert.match(
       message ?? '',
-      /^rollout \d+ \(ConfigMap [^)]+\): gate job: the operator may not create Jobs here: set jobGate: true in the values of its Helm release; /,
+      /Why: gate job: the operator may not create Jobs here: set jobGate: true in the values of its Helm release\. /,
     );
     await applyOperator(['jobGate=true']);
     const { metadata, status, spec } = await testApp.ended(testApp.status().rollout ?? 0);
@@ -59,7 +59,7 @@ story('job: an urgent edit skips a smoke test only if stable fails it, too', asy
   await gated(testApp, { job: smokeTest() });
   assert.equal((await editUrgently(appConfig('v2', { health: 'stale' })))?.outcome, 'RolledBack');
   await gated(testApp, { job: smokeTest('process.exit(1)') });
-  assert.match((await editUrgently(appConfig('v3')))?.message ?? '', /gate job was skipped/);
+  assert.match((await editUrgently(appConfig('v3')))?.message ?? '', /gate job was skipped/i);
 });
 
 story('job: a new leader adopts the running Job and does not create another', async (testApp) => {

@@ -178,7 +178,7 @@ story(
         assert.match(
           (await policy(beside, 'tls')).status?.message ?? '',
           new RegExp(
-            `^the operator is not allowed to read Secrets in ${beside}, such as the source tls: that needs the label fleetreload.dev/protect on the namespace, and the chart's value secrets.enabled`,
+            `Why: the operator is not allowed to read Secrets in ${beside}, such as the source tls: that needs the label fleetreload.dev/protect on the namespace, and the chart's value secrets.enabled`,
           ),
         );
         assert.equal(

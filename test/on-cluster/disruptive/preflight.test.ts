@@ -38,7 +38,7 @@ withWorkload(
     await testApp.edit('2');
     assert.match(
       await waitForHoldMessage(testApp),
-      /the operator may not create Jobs here: set jobGate: true in the values of its Helm release; to check /,
+      /the operator may not create Jobs here: set jobGate: true in the values of its Helm release\. Next step: to check /,
     );
     await applyOperator(MAY_MAKE_JOBS);
     await assertRolledOut(testApp, '2');

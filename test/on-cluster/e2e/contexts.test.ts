@@ -86,7 +86,7 @@ story(
     assert.equal(failed.status, 1);
     assert.match(
       failed.stderr,
-      /^staging: web failed: .*\nstaging: Next step: .*\neu: web is no longer being watched/,
+      /^staging: web failed: .*\nstaging: Why: .*\nstaging: Next step: .*\n(staging: .*\n)*eu: web is no longer being watched/,
     );
   },
 );

@@ -70,7 +70,7 @@ story(
     const message = await refusal(testApp, { failing: 0.4 });
     assert.match(
       message,
-      /gate errors: web-\S+ failed \d+ of \d+ requests \(\d+ %\); 1 pod on stable failed 0 of \d+, by the access log/,
+      /gate errors: web-\S+ failed \d+ of \d+ requests \(\d+ %\)[;.] 1 pod on stable failed 0 of \d+, by the access log/,
     );
     assert.ok(
       testApp.statuses().some(({ gates }) => (gates?.[0]?.rates?.canary.length ?? 0) > 1),
@@ -122,7 +122,11 @@ function waitForTraffic({ namespace }: TestApp): Promise<unknown> {
 function waitForMessage(testApp: TestApp, words: RegExp): Promise<unknown> {
   return until(
     `the status says ${words}`,
-    () => words.test(testApp.status().message ?? ''),
+    () => {
+      // The gates' figures of a success are only in its reason.
+      const { message = '', reasons = [] } = testApp.status();
+      return words.test([message, ...reasons.map(({ text }) => text)].join(' '));
+    },
     300_000,
   );
 }
@@ -167,9 +171,10 @@ suite('signals and baselines', { concurrency: true }, () => {
         [status?.outcome, status?.waves?.[0]?.finding],
         ['Succeeded', 'HigherLatency'],
       );
-      assert.match(status?.message ?? '', /wave 1 passed with higher latency.*250 to 500 ms/);
+      assert.match(status?.message ?? '', /wave 1 passed with higher latency/);
       const { stdout, stderr } = await plugin(['wait', 'web', '-n', testApp.namespace]);
-      assert.match(stdout, /250 to 500 ms/);
+      assert.match(stdout, /^web is up to date: .*higher latency/);
+      assert.match(stderr, /250 to 500 ms/);
       assert.match(stderr, /web: wave 1 passed with higher latency/);
     },
   );
@@ -196,7 +201,7 @@ suite('signals and baselines', { concurrency: true }, () => {
     await testApp.edit(appConfig('v2'));
     await waitForMessage(
       testApp,
-      /^rollout \d+ \(ConfigMap [^)]+\): gate errors: 2 pods did almost no work: 0, against [\d,]+ before the change/,
+      /Why: gate errors: 2 pods did almost no work: 0, against [\d,]+ before the change/,
     );
     assert.match(
       testApp.status().waves?.[0]?.gates ?? '',

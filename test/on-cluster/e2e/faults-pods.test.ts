@@ -72,10 +72,7 @@ story(
         'it is given up',
         (it) => it.quarantined?.at(-1)?.rollout === start.rollout,
       );
-      assert.match(
-        testApp.status().message ?? '',
-        new RegExp(`^rollout \\d+ \\(ConfigMap [^)]+\\): ${canary} `),
-      );
+      assert.match(testApp.status().message ?? '', new RegExp(`Why: ${canary} `));
       assert.deepEqual(reloadCountsExcept(canary, testApp, start), [0, 0]);
     });
     await waitUntilAllServe(testApp, 'v1');
@@ -113,7 +110,7 @@ story('a rollout waits, and reports why, if the workload is scaled to zero', asy
     'it says so',
     ({ phase, message }) =>
       phase === 'Progressing' &&
-      /^rollout \d+ \(ConfigMap [^)]+\): waiting for pods: there are none$/.test(message ?? ''),
+      /^Rolling out ConfigMap [^:]+: waiting for pods: there are none\.$/.test(message ?? ''),
   );
   await testApp.patch(SHORT_BAKE);
   // No pod is Ready for a moment. An app that is still starting must not be asked to reload.

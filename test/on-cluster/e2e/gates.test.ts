@@ -78,7 +78,7 @@ story(
     );
     assert.match(
       message ?? '',
-      /^rollout \d+ \(ConfigMap [^)]+\): gate errors: Prometheus at http:\S+ refuses the query: .*parse error/,
+      /Why: gate errors: Prometheus at http:\S+ refuses the query: .*parse error/,
     );
     await gated(testApp, { metrics: [errorsGate(address)] });
     assert.equal((await testApp.ended(testApp.status().rollout ?? 0)).status?.outcome, 'Succeeded');
@@ -117,7 +117,7 @@ story(
     assert.ok(
       messages.some((message) =>
         new RegExp(
-          `^rollout \\d+ \\(ConfigMap [^)]+\\): wave 1 of 2 is baking: ${canary} restarted after it applied`,
+          `^Rolling out ConfigMap [^:]+: wave 1 of 2 is baking: ${canary} restarted after it applied`,
         ).test(message),
       ),
       'it was said',

@@ -161,7 +161,7 @@ withoutPods(
     assert.equal(hasSidecar(pods.get(`${namespace}/more`) ?? {}), false);
     assert.match(
       status('more').message ?? '',
-      /^ConfigMap more has more than 5000 keys, the limit for all sources of a policy together: remove keys/,
+      /Why: ConfigMap more has more than 5000 keys, the limit for all sources of a policy together: remove keys/,
     );
   },
 );

@@ -91,7 +91,7 @@ story(
     await until('the younger one is Paused', () => testApp.status('web-too').phase === 'Paused');
     assert.match(
       testApp.status('web-too').message ?? '',
-      /^conflict: pod web-\S+ has ConfigMap web-config in a volume that belongs to the older policy web\. This policy rolls out nothing; for details, run kubectl get rp -n \S+$/,
+      /^Paused\. Why: conflict: pod web-\S+ has ConfigMap web-config in a volume that belongs to the older policy web\. This policy rolls out nothing\. Next step: for details, run kubectl get rp -n \S+$/,
     );
 
     await testApp.rollOut(page('v2'));

@@ -27,7 +27,9 @@ suite('mistakes in a policy', { concurrency: true }, () => {
       async (stage) => {
         const web = await createPolicy(stage, { signal: { process: 'hs' } }, onFailure);
         await web.deploy();
-        await web.wait('both pods report it', () => web.message().startsWith('2 of 2 pods cannot'));
+        await web.wait('both pods report it', () =>
+          web.message().includes('Why: 2 of 2 pods cannot'),
+        );
         assert.match(web.message(), /no process named hs runs/);
         assert.match(await web.run('get', 'rp'), /Paused +HandleUnusable/);
         await web.hasProtection('HandleUnusable');

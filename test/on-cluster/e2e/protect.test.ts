@@ -288,7 +288,7 @@ story(
     await shop.run('label', 'namespace', namespace, `fleetreload.dev/binding-class=${namespace}`);
     await shop.run('wait', 'rp/deployment-web', `--for=jsonpath={.spec.className}=${namespace}`);
     await shop.wait('the older policy is held', () =>
-      /remove spec.waves/.test(shop.status('mine').message ?? ''),
+      /remove spec.waves/i.test(shop.status('mine').message ?? ''),
     );
     await shop.wait(
       'the generated policy is not',

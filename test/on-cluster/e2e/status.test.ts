@@ -44,7 +44,7 @@ story(
     );
     assert.match(
       testApp.status().message ?? '',
-      /^1 of 2 pods have been failing since revision [0-9a-f]{8} .* kubectl reload undo/,
+      /^Pods are failing\. Why: 1 of 2 pods have been failing since revision [0-9a-f]{8} .* kubectl reload undo/,
     );
     const [waited, doctor, tree] = await Promise.all(
       ['wait web', 'doctor', 'get web'].map((line) => runPlugin(namespace, line)),

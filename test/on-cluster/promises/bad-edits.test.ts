@@ -108,7 +108,10 @@ story(
     const subject = `rollout ${rollout} (ConfigMap web-config, default.conf): `;
     const isExplained = ({ message = '' }: { readonly message?: string | undefined }) =>
       message.startsWith(subject) && message.includes(`${reload.status?.message}`);
-    await testApp.until('the status names the change and the probe', isExplained);
+    const cause = `Why: ${reload.status?.message}. Changed: ConfigMap web-config, default.conf.`;
+    await testApp.until('the status names the change and the probe', ({ message = '' }) =>
+      message.includes(cause),
+    );
     await testApp.until('so does an Event', async () => (await testApp.events()).some(isExplained));
     for (const { message } of await testApp.events()) assert.doesNotMatch(message, / [0-9a-f]{16}/);
     assert.deepEqual(counts(await testApp.waitForReloads(before, 2)), [0, 0, 0, 2]);

@@ -36,7 +36,7 @@ story(
     await app.edit('typo');
     const refused = await app.reload('wait');
     assert.equal(refused.status, 1);
-    assert.match(refused.stderr, /the check exited with 2: typo; the files are those of \w+ again/);
+    assert.match(refused.stderr, /^Why: .*the check exited with 2: typo$/m);
     assert.equal(await app.inPod(pod, 'cat /files/version'), 'v1');
 
     await app.edit('v2');
@@ -83,7 +83,7 @@ story(
     await app.edit('typo');
     const { stderr } = await app.reload('wait');
     const [, advice = ''] =
-      /check exited with 2.*; kubectl (exec .*?) may say why/.exec(stderr) ?? [];
+      /check exited with 2.*\nkubectl (exec .*?) may say why/s.exec(stderr) ?? [];
     assert.match(await kubectl(advice.split(' ')), /hunter2/);
     assert.doesNotMatch(
       stderr + (await app.run('get', 'rp,reloads,events', '-o', 'yaml')),

@@ -5,7 +5,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { adviseRevert, listEdits } from './failure.ts';
+import { adviseRevert } from './advise-revert.ts';
+import { findServingRevision, helmRevisionAt, listEdits } from './last-edit.ts';
 
 for (const [manager, workload, command] of [
   ['helm', 'deployment/web', 'helm rollback store -n shop REVISION'],
@@ -50,4 +51,41 @@ test('a template that came with an edit is undone after the edit is reverted', (
     hasEdit: true,
   });
   assert.match(advice, /^revert the edit .*reload diff web.* then .*rollout undo deployment\/web/);
+});
+
+const HELM_HISTORY = [4, 5, 6].map((number) => ({
+  number,
+  createdAt: number * 1000,
+  status: number === 6 ? 'deployed' : 'superseded',
+}));
+
+test('after two bad upgrades, the advice names the Helm revision before both', () => {
+  const leftStable = { at: 5200, manager: 'helm' };
+  const servingRevision = findServingRevision(HELM_HISTORY, { memory: { leftStable } });
+  const change = { namespace: 'shop', policy: 'web', helmRelease: 'store', workload: undefined };
+  assert.equal(
+    adviseRevert({ ...change, manager: 'helm', servingRevision }),
+    'go back to Helm revision 4, which is serving: helm rollback store -n shop 4',
+  );
+});
+
+for (const [leftStable, history, serving, why] of [
+  [{ at: 5200, manager: 'kubectl-edit' }, HELM_HISTORY, 5, 'the first bad edit was by hand'],
+  [{ at: 4200 }, HELM_HISTORY, undefined, 'Helm has pruned revision 3'],
+  [undefined, HELM_HISTORY, undefined, 'an older operator has noted no time'],
+  [
+    { at: 5200 },
+    HELM_HISTORY.map((it) => ({ ...it, status: 'failed' })),
+    undefined,
+    'Helm gave up',
+  ],
+] as const)
+  test(`the serving Helm revision is ${serving ?? 'unknown'}: ${why}`, () => {
+    const memory = leftStable === undefined ? {} : { leftStable };
+    assert.equal(findServingRevision(history, { memory }), serving);
+  });
+
+test('an edit belongs to the Helm revision that began last before it', () => {
+  const revisions = [3999, 4000, 5999].map((at) => helmRevisionAt(HELM_HISTORY, at));
+  assert.deepEqual(revisions, [undefined, 4, 5]);
 });

@@ -1,0 +1,248 @@
+/**
+ * Describes the rollout of a policy for a person: what happened, why, and what to do. The status
+ * message, `get`, `wait`, the dashboard and the notifications all show this result. It is pure, and
+ * reads only the stored status. A caller that knows more passes that as `Evidence`.
+ */
+
+import type { Reload } from '../../crds/reload.ts';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import type { Outcome } from '../../crds/rollout.ts';
+import { isUnproved, phaseOf, traitsOf } from '../model/reasons.ts';
+import { joinClauses, splitClauses, toSentence, withPeriod } from '../text/clauses.ts';
+import { cut, shortenDigests } from '../text/cut.ts';
+import { oneLine } from '../text/one-line.ts';
+import { type AdviceEvidence, type Explained, sayNextStep } from './next-step.ts';
+import { readStatements, type Statement } from './statements.ts';
+
+export type Explanation = {
+  /** `Rolled back. 1 of 3 pods had the edit, for 22s.` A success needs nothing else. */
+  readonly what: string;
+  /** The app's own line, or the operator's finding, such as a gate's figures. */
+  readonly why: string | null;
+  /** One step. It ends with its command. */
+  readonly next: string | null;
+  /** Sentences that repeat nothing of the above. */
+  readonly details: readonly string[];
+};
+
+export type Evidence = AdviceEvidence & {
+  /** The error in the failed pod's log. A log may contain credentials, so this is never stored. */
+  readonly appLine?: string | undefined;
+};
+
+export function explain(policy: Explained, evidence: Evidence = {}): Explanation {
+  const { status = {} } = policy;
+  if (status.phase === undefined) return headlineOnly('The operator has not seen this policy yet.');
+  const statements = readStatements(status);
+  if (statements === null) return headlineOnly(oneLine(status.message ?? ''));
+  const remarks = (status.memory?.remarks ?? []).map(oneLine);
+  if (status.phase === 'Healthy') return explainSuccess(statements, remarks);
+
+  const main = findMain(statements, status);
+  const others = statements.filter((it) => it !== main);
+  const next = sayNextStep(policy, statements, evidence);
+  if (status.phase === 'Progressing' && !isFailure(main)) {
+    const [first = '', ...rest] = main.clauses;
+    const details = [...rest, ...others.flatMap(({ clauses }) => clauses), ...remarks];
+    const what = withPeriod(`${sayProgress(main, status)}: ${first}`);
+    return { what, why: null, next, details: toDetails(details) };
+  }
+
+  const { why, rest } = sayWhy(main, evidence.appLine);
+  const details = [...rest, ...others.flatMap(({ clauses }) => clauses), ...remarks];
+  const what = isFailure(main) ? sayFailure(main, status) : sayStop(main, status);
+  return { what, why, next, details: toDetails(details) };
+}
+
+/** Whether the cause of the failure is to be found in the log of a pod. */
+export function isCauseInLog(policy: Explained): boolean {
+  const { status = {} } = policy;
+  const statements = readStatements(status);
+  return statements !== null && pointsToLog(findMain(statements, status));
+}
+
+function headlineOnly(what: string): Explanation {
+  return { what, why: null, next: null, details: [] };
+}
+
+function toDetails(clauses: readonly string[]): readonly string[] {
+  return [...new Set(clauses)].map(toSentence);
+}
+
+/** The figures of the gates, with which a success message ends. */
+const GATE_FIGURES = /^(in wave \d+, )?gate \S+: /;
+
+/** One line, which keeps each caveat, such as a skipped bake. The figures are details. */
+function explainSuccess(statements: readonly Statement[], remarks: readonly string[]): Explanation {
+  const success = statements.find(({ code }) => code === 'Succeeded')?.clauses ?? [];
+  const start = success.findIndex((clause) => GATE_FIGURES.test(clause));
+  const figures = start < 0 ? [] : success.slice(start);
+  const clauses = statements.flatMap((it) => it.clauses).filter((it) => !figures.includes(it));
+  const what = joinClauses([...clauses, ...remarks]);
+  // A gate's figures have clauses of their own.
+  const gates = figures.join('; ').split(/; (?=(?:in wave \d+, )?gate \S+: )/);
+  const details = gates.filter(Boolean).map((it) => toSentence(joinClauses(splitClauses(it))));
+  return { what, why: null, next: null, details };
+}
+
+/** A finding, or else the failure, or else the first reason of the policy's phase. */
+function findMain(statements: readonly Statement[], { phase }: ReloadPolicyStatus): Statement {
+  const [first = { code: '', reason: null, clauses: [] }] = statements;
+  if (first.reason === null) return first;
+  const isOfPhase = ({ reason }: Statement) => reason !== null && phaseOf([reason]) === phase;
+  return statements.find(isFailure) ?? statements.find(isOfPhase) ?? first;
+}
+
+function isFailure({ code }: Statement): boolean {
+  return traitsOf({ reason: code })?.kind === 'failure';
+}
+
+const LOG_COMMAND = /^kubectl logs .* may say why$/;
+const GATE = /^gate (\S+): /;
+
+/** A refusal without `kubectl logs` has the app's answer already. So do the figures of a gate. */
+function pointsToLog({ code, clauses }: Statement): boolean {
+  const gate = GATE.exec(clauses[0] ?? '')?.[1];
+  if (gate !== undefined) return gate === 'refusal';
+  if (code === 'PodRefused') return clauses.some((clause) => LOG_COMMAND.test(clause));
+  return ['PodRestarted', 'PodNotReady', 'Undecided', 'PodsFailing'].includes(code);
+}
+
+function sayWhy(main: Statement, appLine: string | undefined) {
+  const { clauses } = main;
+  if (appLine !== undefined && pointsToLog(main)) {
+    const rest = clauses.filter((clause) => !LOG_COMMAND.test(clause));
+    return { why: `the app logged: ${oneLine(appLine)}`, rest };
+  }
+  // A gate's figures for the canary mean nothing without those for stable, in its next clause.
+  const isOfNextGate = (clause: string, i: number) => i > 0 && /^(gate \S+:|kubectl) /.test(clause);
+  const nextGate = clauses.findIndex(isOfNextGate);
+  const gateLength = nextGate < 0 ? clauses.length : nextGate;
+  const length = GATE.test(clauses[0] ?? '') ? gateLength : 1;
+  return { why: joinClauses(clauses.slice(0, length)), rest: clauses.slice(length) };
+}
+
+function sayProgress({ code }: Statement, status: ReloadPolicyStatus): string {
+  const { candidateRevision, rollout = 0, outcome, memory } = status;
+  if (candidateRevision !== undefined)
+    return memory?.summary ? `Rolling out ${oneLine(memory.summary)}` : 'Rolling out';
+  if (rollout > 0 && outcome === undefined) return 'Rolling back';
+  const reason = traitsOf({ reason: code })?.public;
+  if (reason === 'RollingBack') return 'Rolled back';
+  return reason === 'Pending' ? 'Pending' : 'In progress';
+}
+
+/** The headline of a policy that is Paused, or is Degraded without a failed rollout. */
+function sayStop({ code }: Statement, status: ReloadPolicyStatus): string {
+  const { phase, candidateRevision, wave, rollout = 0, outcome, reasons = [] } = status;
+  if (code === 'PodsFailing') return 'Pods are failing.';
+  if (code === 'Outage') return 'The app is failing.';
+  if (code === 'HeldByUndo') return 'Undone.';
+  if (code === 'PreflightFailed') return 'Held. The edit was not rolled out.';
+  if (outcome === 'RollbackFailed' && code === 'PodsNotBack') return 'The rollback failed.';
+  const state = phase === 'Degraded' ? 'Stopped' : 'Paused';
+  if (traitsOf({ reason: code })?.kind === 'unplanned') return `${state}.`;
+  if (candidateRevision !== undefined)
+    return wave === undefined ? `${state} before the first wave.` : `${state} in wave ${wave}.`;
+  if (rollout > 0 && outcome === undefined) return 'The rollback is waiting.';
+  const isWaiting = reasons.some(({ reason }) => reason === 'RevisionWaits');
+  return isWaiting ? 'Held. The change has not begun to roll out.' : `${state}.`;
+}
+
+const OUTCOMES: Readonly<Record<Outcome, string>> = {
+  Succeeded: 'Succeeded.',
+  RolledBack: 'Rolled back.',
+  RollbackFailed: 'The rollback failed.',
+  Aborted: 'Aborted.',
+  Superseded: 'Ended early.',
+};
+
+function sayFailure({ code, reason }: Statement, status: ReloadPolicyStatus): string {
+  const { candidateRevision, stableRevision, rollout, outcome, quarantined = [] } = status;
+  const revision = reason !== null && 'revision' in reason ? reason.revision : undefined;
+  const change = revision === stableRevision ? 'the new pod template' : 'the edit';
+  if (candidateRevision !== undefined) {
+    const reach = status.memory?.reach;
+    const count = reach ? ` ${reach.pods} of ${reach.of} pods had ${change} when it failed.` : '';
+    return `Failed, and not rolled back.${count}`;
+  }
+  if (stableRevision === undefined) return 'Failed. There is no stable revision to go back to.';
+  const failure = quarantined.findLast((it) => it.revision === revision);
+  if (failure === undefined) return 'Pods refuse the stable revision.';
+  if (failure.rollout !== rollout)
+    return `Held. ${toSentence(`${change} failed in rollout ${failure.rollout ?? 0}`)}`;
+  const reach = sayReach(status, change, Date.parse(failure.failureTime));
+  if (outcome === undefined) return `Rolling back. ${reach}`;
+  const isTriedAgain = outcome === 'RolledBack' && isUnproved(code);
+  return `${isTriedAgain ? 'Rolled back for now.' : OUTCOMES[outcome]} ${reach}`;
+}
+
+/** `1 of 3 pods had the edit, for 22s.` The pods of later waves have had it for less time. */
+function sayReach({ waves = [], memory }: ReloadPolicyStatus, change: string, end: number): string {
+  const [first] = waves;
+  if (first === undefined) return `No pod got ${change}.`;
+  const seconds = Math.max(1, Math.round((end - Date.parse(first.openTime)) / 1000));
+  const duration = seconds < 120 ? `${seconds}s` : `${Math.round(seconds / 60)}m`;
+  const reach = memory?.reach;
+  if (reach === undefined)
+    return toSentence(`${change} was stopped in wave ${waves.length}, after ${duration}`);
+  const pods = `${reach.pods} of ${reach.of} ${reach.of === 1 ? 'pod' : 'pods'}`;
+  return `${pods} had ${change}, for ${waves.length > 1 ? 'up to ' : ''}${duration}.`;
+}
+
+/** A rollout of the history. Its next step is left out, because that may be long done. */
+export function explainPast({ status = {} }: Reload): Explanation {
+  const { outcome, explanation, message = '' } = status;
+  if (outcome === undefined) return headlineOnly('Rolling out.');
+  const { what, why = null, details = [] } = explanation ?? explainOutcome(outcome, message);
+  return {
+    what: oneLine(what),
+    why: why && oneLine(why),
+    next: null,
+    details: details.map(oneLine),
+  };
+}
+
+/** A Reload has no explanation if it was superseded, or if an older operator wrote it. */
+function explainOutcome(outcome: Outcome, message: string): Explanation {
+  const clauses = splitClauses(shortenDigests(message));
+  if (outcome === 'Succeeded')
+    return explainSuccess([{ code: outcome, reason: null, clauses }], []);
+  const main = { code: outcome, reason: null, clauses };
+  const { why, rest } = sayWhy(main, undefined);
+  return { what: OUTCOMES[outcome], why: why || null, next: null, details: toDetails(rest) };
+}
+
+/** The first lines of an explanation, as a terminal shows them. */
+export function listLines({ what, why, next }: Explanation): readonly string[] {
+  return [
+    what,
+    ...(why === null ? [] : [`Why: ${why}`]),
+    ...(next === null ? [] : [`Next step: ${next}`]),
+  ];
+}
+
+/**
+ * The explanation as one text of at most `max` characters. The step comes last, so that its command
+ * is easy to copy, and stays whole.
+ */
+export function sayExplanation({ what, why, next, details }: Explanation, max: number): string {
+  const step = next === null ? '' : ` Next step: ${next}`;
+  const head = why === null ? what : `${what} Why: ${withPeriod(why)}`;
+  return cut(cut([head, ...details].join(' '), Math.max(1, max - step.length)) + step, max);
+}
+
+/** The text of `status.message`. It also names the change: its reader may see nothing else. */
+export function sayStatus(policy: Explained, max: number): string {
+  const explanation = explain(policy);
+  const { phase, memory, quarantined = [], rollout, candidateRevision } = policy.status ?? {};
+  if (phase === 'Healthy') return cut(explanation.what, max);
+  const hasFailed = (policy.status?.reasons ?? []).some((it) =>
+    quarantined.some((failure) => failure.rollout === rollout && failure.reason === it.reason),
+  );
+  const isAboutRollout = explanation.why !== null && (candidateRevision !== undefined || hasFailed);
+  const changed = isAboutRollout && memory?.summary ? [`Changed: ${oneLine(memory.summary)}.`] : [];
+  const details = [...explanation.details, ...changed];
+  const whole = sayExplanation({ ...explanation, details }, Infinity);
+  return whole.length <= max ? whole : sayExplanation(explanation, max);
+}

@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { FINDINGS } from '../model/public-status.ts';
+import { listReasons, phaseOf, type Reason } from '../model/reasons.ts';
+import { sayStatus } from './explain.ts';
+
+const FIELDS = {
+  revision: 'r2',
+  wave: 1,
+  waves: 2,
+  names: ['a'],
+  by: 'b',
+  at: 'c',
+  limit: '1',
+  text: 'd',
+};
+const FAILURE: Reason = { reason: 'GateFailed', revision: 'r2', text: 'x'.repeat(600) };
+
+function show(reasons: readonly Reason[], changes: ReloadPolicyStatus = {}): string {
+  const failure = { revision: 'r2', reason: 'GateFailed', message: '', failureTime: '' };
+  const status = {
+    phase: phaseOf(reasons),
+    reasons: reasons as ReloadPolicyStatus['reasons'],
+    sourceRevision: 'r2',
+    quarantined: [failure],
+    ...changes,
+  };
+  return sayStatus({ metadata: { name: 'web', namespace: 'shop' }, status }, 512);
+}
+
+/** The planner's own reasons follow the finding. */
+function showFinding(reason: string, text: string, own: readonly Reason[] = []): string {
+  const reasons = [{ reason, text }, ...own] as ReloadPolicyStatus['reasons'];
+  return show([], { phase: 'Paused', reasons, memory: { progress: { reasons: own } } });
+}
+
+test('every Paused or Degraded status names a command, unless it only waits for a window or an autoscaler', () => {
+  const withoutCommand = listReasons()
+    .filter(({ phase }) => phase === 'Paused' || phase === 'Degraded')
+    .map(({ code }) => code)
+    .filter((reason) => !/kubectl \w+ \w+/.test(show([{ ...FIELDS, reason } as Reason])));
+  assert.deepEqual(withoutCommand, ['AwaitingScaleUp', 'WindowClosed']);
+});
+
+test('a status that a finding has stopped names a command', () => {
+  for (const reason of FINDINGS) assert.match(showFinding(reason, 'a fault'), /kubectl/);
+});
+
+test('a message with a finding gets no second command', () => {
+  assert.doesNotMatch(showFinding('PodsFailing', 'kubectl reload undo goes back'), /Next step/);
+  const waiting = { ...FIELDS, reason: 'AwaitingNextStart' } as const;
+  assert.doesNotMatch(showFinding('PodsFailing', 'a fault', [waiting]), /Next step/);
+  assert.match(showFinding('PodsFailing', 'a fault', [{ reason: 'Unmanaged' }]), /doctor web/);
+});
+
+test('a long message is cut before its command', () => {
+  assert.equal(show([FAILURE]).length, 512);
+  assert.match(show([FAILURE]), /… Next step: fix or revert the change: .* diff web -n shop$/);
+});
+
+test('no status advises a retry, which would repeat a failure or bypass a stop', () => {
+  const advising = listReasons()
+    .map(({ code }) => code)
+    .filter((reason) => /reload retry/.test(show([{ ...FIELDS, reason } as Reason])));
+  assert.deepEqual(advising, []);
+});
+
+test('a failure does not advise a revert to a revoked Secret', () => {
+  assert.match(show([FAILURE, { reason: 'SecretRevoked', names: ['a'] }]), /not revert the Secret/);
+});
+
+test('a refusal by an unusable handle does not blame the change', () => {
+  const conditions: ReloadPolicyStatus['conditions'] = [
+    {
+      type: 'Protected',
+      status: 'False',
+      reason: 'HandleUnusable',
+      message: '',
+      lastTransitionTime: '',
+    },
+  ];
+  const message = show([{ ...FIELDS, reason: 'PodRefused' } as Reason], { conditions });
+  assert.match(message, /Next step: to correct spec.handle, run kubectl edit rp web -n shop$/);
+  assert.doesNotMatch(message, /revert/);
+  assert.match(show([FAILURE], { conditions }), /fix or revert the change/);
+});
+
+test('a failure that waits for a decision names the rollback', () => {
+  assert.match(show([FAILURE, { reason: 'AwaitingDecision' }]), /reload abort web -n shop$/);
+});
+
+test('a paused Deployment names the command that resumes it', () => {
+  assert.equal(
+    show([{ reason: 'WorkloadPaused', names: ['Deployment web'] }]),
+    'Paused. Why: Deployment web is paused. Next step: to continue, run kubectl rollout resume deployment web -n shop',
+  );
+});
