@@ -69,7 +69,7 @@ export type TargetPod = {
   readonly probes?: ProbeTimes;
   /** For a pod that reloads: how long its startup probes let the app take to start. */
   readonly startupMs?: Millis;
-  /** For a pod that reloads: it has no readiness probe, so it is Ready while its app starts. */
+  /** The pod has no readiness probe, so it is Ready while its app starts. */
   readonly isUnprobed?: true;
   /** The node labels that a wave's `spread` names. Empty without `spread`. */
   readonly topology: Readonly<Record<string, string>>;

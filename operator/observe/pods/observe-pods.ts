@@ -33,6 +33,7 @@ import { findPodsWithoutSidecar } from './missing-sidecars.ts';
 import type { PinnedCopies } from './pinned-copies.ts';
 import {
   findCanaryTemplates,
+  isOlderThanEdit,
   leavingPod,
   type PodInput,
   podOfRelease,
@@ -138,7 +139,9 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       const isAwaiting = renewed.has(pod.uid);
       const { pin, ...converted } = podOfRelease(pod, reloaded(), input);
       const isPinned = hasSidecar && !isAwaiting;
-      return { ...converted, pin: { ...pin, isPinned }, managed: hasSidecar || isAwaiting };
+      const mayBeOlder = isAwaiting && isOlderThanEdit(pod, input);
+      const managed = hasSidecar || isAwaiting;
+      return { ...converted, pin: { ...pin, isPinned, mayBeOlder }, managed };
     }
     if (isReplacing) return reloadedPod(pod, reloaded(), input);
     if (usesReplacement) return restartingPod(pod, input);

@@ -91,6 +91,7 @@ export function restartingPod(pod: Pod, input: PodInput): ReplacedPod {
     startedAt: listRestarts(pod),
     endedAt: [],
     ...(pod.probes && { probes: pod.probes }),
+    ...(pod.isUnprobed && { isUnprobed: true }),
     topology: input.topologyOf(pod),
     link: { kind: 'connected' },
     running: null,
@@ -361,7 +362,7 @@ function podRevisions(
  * The pod reads a live object that was edited after the pod started. A pinned pod can do so if the
  * object was added to the policy later.
  */
-function isOlderThanEdit({ refersTo = [], begunAt }: Pod, { editedAt }: PodInput): boolean {
+export function isOlderThanEdit({ refersTo = [], begunAt }: Pod, { editedAt }: PodInput): boolean {
   return begunAt !== undefined && refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0));
 }
 

@@ -6,7 +6,7 @@ import { formatDuration } from '../../../lib/model/words.ts';
 import { isEditUnread, isPinnedTo } from '../pods/index.ts';
 import { NO_WAVES, passesAtZero, recordsOfRollout } from '../releases/index.ts';
 import { type ActiveView, bakingSince, findPromoter } from '../state/index.ts';
-import { openBakeMs } from '../waves/index.ts';
+import { openBakeMs, pinsWithoutBakes } from '../waves/index.ts';
 import { probesAnswerAt } from './await-probes.ts';
 import { judgeGates } from './measured-gates.ts';
 import { wasRolloutBlind } from './seen-signals.ts';
@@ -36,6 +36,8 @@ function sayChecks(view: ActiveView): string {
     return [`${pods} got it; bakes were skipped, since the edit was urgent`, ...skipped].join('; ');
   if (rollout.isCure)
     return `${pods} became Ready; bakes were skipped, since pods on stable were failing`;
+  if (pinsWithoutBakes(view))
+    return `${pods} became Ready; bakes were skipped, since their config is the same`;
 
   const since = bakingSince(rollout) ?? now;
   const wholeMsUntil = (at: number) => 1000 * Math.floor((at - since) / 1000);

@@ -9,11 +9,13 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Gate, Pin, TargetPod } from '../../../lib/model/situation.ts';
 import {
   aRestartingCluster,
   type FakeCluster,
 } from '../../../test/node-only/fake-cluster/index.ts';
-import { plan } from '../steps/index.ts';
+import { plan, viewOf } from '../steps/index.ts';
+import { openBakeMs } from '../waves/index.ts';
 
 const waves = [
   { upTo: 1, bakeMs: 10_000, approval: false, spread: null },
@@ -48,8 +50,28 @@ test('pods that read the live objects are replaced in waves by pods on stable, a
   await fake.runs(5);
   assert.deepEqual([fake.with('live'), fake.pods.length], [0, 4]);
   assert.ok(pinnedPodCounts.has(1) && pinnedPodCounts.has(2), [...pinnedPodCounts].join());
-  assert.ok(fake.now - began >= 20_000, 'two waves baked');
+  assert.ok(fake.now - began < 20_000, 'no wave baked');
 });
+
+const METRICS_GATE = { kind: 'values', name: 'latency', dryRun: true } as Gate;
+const withPin = (fields: Partial<Pin>) => (pod: TargetPod) =>
+  ({ ...pod, pin: { ...pod.pin, ...fields } }) as TargetPod;
+
+for (const [given, changePod, gates, bakeMs] of [
+  ['all pods started on the present config', (pod) => pod, [], 0],
+  ['a pod started before the last edit', withPin({ mayBeOlder: true }), [], 10_000],
+  ['a pod with a sidecar may have skipped an edit', withPin({ sidecar: 'running' }), [], 10_000],
+  ['a pod has no readiness probe', (pod) => ({ ...pod, isUnprobed: true }), [], 10_000],
+  ['the policy has a metrics gate', (pod) => pod, [METRICS_GATE], 10_000],
+] satisfies [string, (pod: TargetPod) => TargetPod, Gate[], number][])
+  test(`the first wave bakes for ${bakeMs / 1000} s if ${given}`, async () => {
+    const situation = (await anOldFleet()).situation();
+    const pods = situation.pods.map((pod, i) => (i === 0 ? changePod(pod) : pod));
+    const { progress } = plan({ ...situation, pods, policy: { ...situation.policy, gates } });
+    assert.equal(progress.startedBy?.kind, 'Pin');
+    // The decision is stored, because the pod that it was made for is soon gone.
+    assert.equal(openBakeMs(viewOf(situation, progress)), bakeMs);
+  });
 
 test('if new pods get no pin, one pod at a time is retried with backoff until the webhook answers', async () => {
   const fake = await anOldWorkload();

@@ -14,6 +14,7 @@ export {
   makesUpForShortBakes,
   nextWave,
   openBakeMs,
+  pinsWithoutBakes,
   reachesFurther,
   secondTryBakeMs,
   wasJustCreatedInWave,

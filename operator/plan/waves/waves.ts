@@ -40,13 +40,18 @@ export function openBakeMs(snapshot: Snapshot): Millis {
   const { rollout, policy } = snapshot;
   // `isCure`: pods on stable fail, and the canary does not. `isUrgent`: the edit is marked urgent.
   const skipsBakes = isActive(rollout) && (rollout.isCure || rollout.isUrgent);
-  if (skipsBakes) return 0;
+  if (skipsBakes || pinsWithoutBakes(snapshot)) return 0;
   const bakeMs = (findOpenWave(snapshot) ?? policy.waves.at(-1))?.bakeMs ?? 0;
   if (!makesUpForShortBakes(snapshot)) return Math.max(bakeMs, secondTryBakeMs(snapshot));
   // A last wave that adds no pod continues the earlier bake, and its own time may be over already.
   const openedAt = rollout.waves.at(-1)?.openedAt ?? 0;
   const continuedMs = openedAt - (bakingSince(rollout) ?? openedAt);
   return Math.max(bakeMs, continuedMs) + savedBakeMs(rollout.waves);
+}
+
+/** See `isReadinessEnough` in steps/restarts.ts. */
+export function pinsWithoutBakes({ rollout: { startedBy } }: Snapshot): boolean {
+  return startedBy?.kind === 'Pin' && startedBy.skipsBakes === true;
 }
 
 /** The least bake of the open wave after a late failure, or 0: see judge/second-try.ts. */
