@@ -38,6 +38,8 @@ export type Gate = {
   readonly spec: object;
   /** The time from the start of the bake to the first measurement. */
   readonly firstMs: Millis;
+  /** After a reload, this replaces `firstMs`, and counts from `Measure.reloadedAt`. */
+  readonly afterReloadMs?: Millis;
   /** The time between the starts of two measurements. */
   readonly everyMs: Millis;
   /**

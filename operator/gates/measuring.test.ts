@@ -167,6 +167,20 @@ test('a gate that needs data begins later, counted from the start of the bake', 
   assert.equal(started.length, 1);
 });
 
+for (const [agoMs, waitMs] of [
+  [1_000, 2_000],
+  [60_000, 0],
+  [-60_000, 3_000],
+] as const)
+  test(`a gate that counts from a reload ${agoMs} ms ago begins after ${waitMs} ms`, () => {
+    const { clock, keep, started } = gatesUnderTest({ firstMs: 15_000, afterReloadMs: 3_000 });
+    keep({ reloadedAt: SINCE - agoMs });
+    if (waitMs > 0) clock.turn(waitMs - 1);
+    assert.equal(started.length, 0);
+    clock.turn(1);
+    assert.equal(started.length, 1);
+  });
+
 test('setting the clock back delays a measurement by one interval at most', () => {
   const { clock, keep, started } = gatesUnderTest({ firstMs: 15_000 });
   keep({ since: SINCE + 3_600_000 });
@@ -343,10 +357,12 @@ test('a failed cleanup is logged and does not throw', async () => {
 /** Fake gates. The test completes their measurements in the order in which they started. */
 function gatesUnderTest({
   firstMs = 0,
+  afterReloadMs,
   everyMs = 10_000,
   cleanUp = async () => {},
 }: {
   firstMs?: number;
+  afterReloadMs?: number;
   everyMs?: number;
   cleanUp?: () => Promise<void>;
 } = {}) {
@@ -364,6 +380,7 @@ function gatesUnderTest({
     name: spec.name,
     spec,
     firstMs,
+    ...(afterReloadMs !== undefined && { afterReloadMs }),
     everyMs,
     measure: (bake, signal) => {
       const answer = Promise.withResolvers<Outcome>();

@@ -248,11 +248,7 @@ const MIN_PAUSE_AFTER_UNKNOWN_MS = 10_000;
 function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: () => void) {
   const abortController = new AbortController();
   let measurements: readonly Measurement[] = [];
-  const { since } = bakeOf().measure;
-  let cancel: Cancel = clock.after(
-    clampDelay(since + gate.firstMs - clock.now(), gate.firstMs),
-    runRound,
-  );
+  let cancel: Cancel = clock.after(firstDelayMs(gate, bakeOf().measure, clock.now()), runRound);
 
   return {
     /** The latest measurements, oldest first. */
@@ -289,6 +285,13 @@ function measureInRounds(gate: Gate, bakeOf: () => Bake, clock: Clock, onNews: (
       if (!isStillRunning) onNews();
     });
   }
+}
+
+function firstDelayMs({ firstMs, afterReloadMs }: Gate, measure: Measure, now: number): number {
+  const { since, reloadedAt } = measure;
+  if (afterReloadMs !== undefined && reloadedAt !== undefined)
+    return clampDelay(reloadedAt + afterReloadMs - now, afterReloadMs);
+  return clampDelay(since + firstMs - now, firstMs);
 }
 
 /** Never rejects. */

@@ -660,3 +660,20 @@ for (const [onCanary, isSevere, why] of [
     const verdict = await measure(12, { log: logs(onCanary, SERVED) });
     assert.deepEqual([verdict.state, verdict.isSevere], ['certain', isSevere]);
   });
+
+for (const [given, isBroken, expected] of [
+  ['the canary', (pod) => pod === 'web-7', true],
+  ['the canary, from its third read', (pod, read) => pod === 'web-7' && read >= 3, true],
+  ['the canary, in one earlier round', (pod, read) => pod === 'web-7' && read === 2, undefined],
+  ['a pod on stable', (pod) => pod === 'web-1', undefined],
+  ['every pod, always', () => true, undefined],
+] satisfies [string, (pod: string, read: number) => boolean, true | undefined][])
+  test(`a canary is ${expected ? '' : 'not '}unreachable if no log comes from ${given}`, async () => {
+    const reads: string[] = [];
+    const log = (pod: string) => {
+      reads.push(pod);
+      if (isBroken(pod, reads.filter((it) => it === pod).length)) throw new Error('i/o timeout');
+      return '';
+    };
+    assert.equal((await measure(4, { log })).hasUnreachableCanary, expected);
+  });

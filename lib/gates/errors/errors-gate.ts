@@ -22,6 +22,11 @@ import { INTERVAL_SECONDS } from './pods/pod-reader.ts';
 
 /** The first interval begins this late. Two intervals then end before a bake of 30 s does. */
 const FIRST_ROUND_MS = 5_000;
+/**
+ * A reloaded pod has its traffic already, so only its app needs time. An app that watches its files
+ * usually waits a second or two for more changes.
+ */
+const AFTER_RELOAD_MS = 3_000;
 
 export type ErrorsEntry = ErrorsSpec & { readonly name: string };
 
@@ -39,6 +44,7 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
     name: spec.name,
     spec,
     firstMs: FIRST_ROUND_MS,
+    afterReloadMs: AFTER_RELOAD_MS,
     everyMs: INTERVAL_SECONDS * 1000,
     measure: async ({ policy, measure }, signal) => {
       if (spec.pattern !== undefined && isSlowToCompile(spec.pattern))
@@ -58,11 +64,15 @@ export function errorsGate(spec: ErrorsEntry, podOf: PodOf, baselines: Baselines
       const cannotRead = comparer.hasReadNothing() && isBlind;
       const haveAllPassed = verdicts.length > 0 && verdicts.every((it) => it.hasSeenEnough);
       const hasSeenEnough = cannotRead || haveAllPassed;
+      const hasUnreachableCanary = workloads.some((it) =>
+        it.canary.pods.some(reader.isUnreachable),
+      );
       // The status has one list for all workloads, so it names only what each of them shows.
       const signals = comparer.commonSignals();
       return {
         ...(lacksLogs && !worst.finding ? LOGS_FORBIDDEN : worst),
         ...(hasSeenEnough && { hasSeenEnough }),
+        ...(hasUnreachableCanary && { hasUnreachableCanary }),
         ...(hasRecovered && verdicts.every((it) => it.hasRecovered) && { hasRecovered }),
         ...(signals && { signals }),
       };

@@ -21,7 +21,8 @@ import type {
   Measurement,
   Millis,
 } from '../../../lib/model/situation.ts';
-import { bakingSince, type View } from '../state/index.ts';
+import { NOTICE_MS } from '../move/index.ts';
+import { bakingSince, isInProvedLastWave, type View } from '../state/index.ts';
 import { findOpenWave, openBakeMs } from '../waves/index.ts';
 import { unjudged, verdictOf } from './create-verdict.ts';
 import { isOnAllPods, lastComparison, MIN_JUDGED_BAKE_MS, watchedSince } from './measurements.ts';
@@ -43,6 +44,11 @@ export function judgeComparison(
 ): GateVerdict {
   const { leaderSince, rollout, now } = view;
   const verdict = judgeLastComparison(view, gate, measurements);
+  const noticedAt = verdict.kind === 'pass' ? deadNodeNoticedAt(view, measurements) : null;
+  if (noticedAt !== null && now < noticedAt) {
+    const message = "a canary's log cannot be read, so its node may be dead";
+    return { gate: gate.name, kind: 'unknown', message, until: noticedAt };
+  }
   // The measurements were lost with the last leader. They are taken again if pods are on stable.
   const hasLeaderChangedInBake = leaderSince >= (bakingSince(rollout) ?? Infinity);
   if (verdict.kind !== 'pass' || !hasLeaderChangedInBake || isOnAllPods(view)) return verdict;
@@ -59,6 +65,17 @@ export function judgeComparison(
   );
   if (now < until) return { ...waiting, until };
   return measurements.length === 0 ? waiting : verdict;
+}
+
+/**
+ * A pod on a dead node looks Ready until Kubernetes notices, which takes longer than a short bake.
+ * Null if the canaries answered in the last round, or if no pod is waiting for this wave.
+ */
+function deadNodeNoticedAt({ rollout }: View, measurements: readonly Measurement[]): Millis | null {
+  if (isInProvedLastWave(rollout)) return null;
+  const comparisons = measurements.filter((it) => it.kind === 'compared');
+  const firstSilent = comparisons[comparisons.findLastIndex((it) => !it.hasUnreachableCanary) + 1];
+  return firstSilent === undefined ? null : firstSilent.at + NOTICE_MS;
 }
 
 /**
@@ -85,6 +102,7 @@ function judgeLastComparison(
     kind: _kind,
     at: _at,
     hasSeenEnough: _seen,
+    hasUnreachableCanary: _unreachable,
     shape: _shape,
     finding: _finding,
     state,

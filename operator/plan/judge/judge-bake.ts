@@ -60,13 +60,13 @@ export function judgeBake(
 
   if (gates.every(({ kind }) => kind === 'pass')) return { kind: 'pass' };
   const unmeasurable = gates.filter(({ kind }) => kind === 'pause' || kind === 'unknown');
-  if (unmeasurable.length === 0)
-    return { ...wait, until: earliest(gates.map((gate) => gate.until ?? null)) };
+  const until = earliest(gates.map((gate) => gate.until ?? null));
+  if (unmeasurable.length === 0) return { ...wait, until };
   const unknown: Reason[] = [
     { reason: 'GateUnknown', text: sentence(unmeasurable.map(sayVerdict)) },
   ];
   if (gates.some(({ kind }) => kind === 'pause')) unknown.push({ reason: 'AwaitingGateFix' });
-  return { ...wait, until: null, reasons: unknown };
+  return { ...wait, until, reasons: unknown };
 }
 
 function explainBake(view: ActiveView, endsAt: Millis): Reason {

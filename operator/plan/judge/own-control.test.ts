@@ -46,6 +46,7 @@ function rollOut(given: Given) {
   const reloads: { name: string; revision: string; at: number }[] = [];
   const began = fake.now;
   let searchesLog = false;
+  const countsFrom = new Set<number | undefined>();
   for (let second = 0; second < 400; second++) {
     fake.now += 1000;
     const { measure } = fake.reconcile();
@@ -59,6 +60,7 @@ function rollOut(given: Given) {
     if (blinks && (second === 10 || second === 12))
       change(fake, other, { ready: second === 12, readySince: at });
     if (measure === null) continue;
+    countsFrom.add(measure.reloadedAt);
     searchesLog ||= measure.isAfterRollback === true && measure.swaps !== undefined;
     const [result, afterSeconds] = measure.isAfterRollback ? [back, seconds] : [fault, 25];
     if (at >= measure.since + 1000 * afterSeconds)
@@ -66,7 +68,7 @@ function rollOut(given: Given) {
   }
   const revisions = reloads.map(({ revision }) => revision).join();
   const pause = ((reloads[2]?.at ?? Infinity) - (reloads[1]?.at ?? began)) / 1000;
-  return { progress: fake.progress, revisions, pause, searchesLog };
+  return { progress: fake.progress, revisions, pause, searchesLog, countsFrom, reloads };
 }
 
 for (const [fault, what] of [
@@ -99,3 +101,10 @@ for (const [why, given, maxPause] of [
     assert.equal(revisions, 'r2,r1,r2,r1');
     assert.ok(pause <= maxPause, `${pause} s`);
   });
+
+test('the gate counts from each reload, but gives a complaint about the old files its whole time', () => {
+  const severe = rollOut({ fault: SEVERE });
+  assert.deepEqual([...severe.countsFrom], [severe.reloads[0]?.at, severe.reloads[1]?.at]);
+  const rejected = rollOut({ fault: REJECTION });
+  assert.deepEqual([...rejected.countsFrom], [rejected.reloads[0]?.at, undefined]);
+});

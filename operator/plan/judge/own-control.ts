@@ -33,10 +33,10 @@ import { canaryPods, lastComparison } from './measurements.ts';
 import { wouldGetSecondTry } from './suspected-edits.ts';
 
 /**
- * The gate's second interval ends 25 s after a reload, and no severe fault fails it sooner. A pod
+ * The gate's second interval ends 23 s after a reload, and no severe fault fails it sooner. A pod
  * that recovers later may only have been warming up, on both revisions.
  */
-const RECOVERY_MS: Millis = 27_000;
+const RECOVERY_MS: Millis = 25_000;
 
 /** Whether a rollback can confirm the failure of these gates. */
 export function isOwnControl(view: ActiveView, failed: readonly GateVerdict[]): boolean {
@@ -64,7 +64,8 @@ export function planRecoveryCheck(snapshot: Snapshot): Measure | null {
     control: others.map(({ uid }) => uid),
     resting: policy.gates.filter(({ kind }) => kind !== 'errors').map(({ name }) => name),
     isAfterRollback: true,
-    ...(failure.reason === 'Undecided' && { swaps }),
+    // The search must not begin early, or it could miss a complaint that comes with each reload.
+    ...(failure.reason === 'Undecided' ? { swaps } : { reloadedAt: since }),
   };
 }
 

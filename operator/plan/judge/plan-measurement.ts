@@ -1,7 +1,8 @@
 /** Says which pods the gates measure during a bake. `lib/gates/` does the measuring. */
 
-import type { Assignment, Measure, Revision } from '../../../lib/model/situation.ts';
-import { unreportedPods } from '../pods/index.ts';
+import type { Assignment, Measure, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import { latest } from '../../../lib/model/words.ts';
+import { hasReloaded, reloadsInPlace, unreportedPods } from '../pods/index.ts';
 import { isReportOnly, openReleases } from '../releases/index.ts';
 import {
   causeOf,
@@ -39,13 +40,15 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
   const control = new Set(controlPods(view));
   for (const { uid, revision } of assignments)
     if (changesRevision && revision === candidate) control.delete(uid);
+  const canaries = canaryPods(view);
   return {
     rollout: rollout.number,
     wave: rollout.wave,
     since: rollout.since,
     candidate,
-    canary: canaryPods(view).map(({ uid }) => uid),
+    canary: canaries.map(({ uid }) => uid),
     control: [...control],
+    ...describeReload(canaries),
     ...(rollout.isUrgent && stable !== null && { alsoOn: stable }),
     // The gates are told if a failure would be final, or would not be rolled back.
     ...(causeOf(rollout).isLastTry && { isLastTry: true }),
@@ -56,6 +59,12 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
     ...planSwaps(view),
     ...gatesToStopMeasuring(view),
   };
+}
+
+function describeReload(canaries: readonly TargetPod[]): Pick<Measure, 'reloadedAt'> {
+  const haveAllReloaded = canaries.every((pod) => reloadsInPlace(pod) && hasReloaded(pod));
+  if (canaries.length === 0 || !haveAllReloaded) return {};
+  return { reloadedAt: latest(canaries.map(({ running }) => running?.at ?? 0)) };
 }
 
 /** A revocation looks like a wrong password, and undoing a revocation is the worse mistake. */

@@ -11,7 +11,7 @@ export {
   judgeDeletions,
   whyUnwanted,
 } from './judge-deletions.ts';
-export { findLostNodeFailure, sayLostPods } from './lost.ts';
+export { findLostNodeFailure, NOTICE_MS, sayLostPods } from './lost.ts';
 export { nextInReleases } from './release.ts';
 export { assignToSidecars, sidecarTimes } from './reload.ts';
 export {

@@ -16,7 +16,7 @@ import { causeOf, lastFailure, type Snapshot } from '../state/index.ts';
 import { toDeletion } from './limits.ts';
 
 /** By default, Kubernetes notices a dead node after 50 s, and looks every 5 s. */
-const NOTICE_MS: Millis = 60_000;
+export const NOTICE_MS: Millis = 60_000;
 
 /**
  * Lost pods are not deleted once this many nodes are lost. The edit itself may be bringing nodes

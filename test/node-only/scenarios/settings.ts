@@ -167,6 +167,15 @@ export function measurementOf(kind: string, words: readonly string[], at: number
         hasSeenEnough: true,
         message: 'like stable',
       };
+    case 'unreachable':
+      return {
+        kind: 'compared',
+        at,
+        state: 'alike',
+        hasSeenEnough: true,
+        hasUnreachableCanary: true,
+        message: 'like stable',
+      };
     case 'cure':
       return { kind: 'compared', at, state: 'alike', failsOnlyOnStable: true, message: 'cured' };
     case 'worse':

@@ -55,6 +55,8 @@ type KnownPod = PodSources & {
   /** The totals of its last pages, oldest first. A failed read empties the list. */
   pages: readonly { readonly at: number; readonly totals: Sample }[];
   pageFailures: number;
+  /** The last request for its log has failed. */
+  lacksLog?: boolean;
 };
 
 export function createPodReader(
@@ -69,6 +71,10 @@ export function createPodReader(
 
   return {
     isLogForbidden: logReader.isForbidden,
+
+    /** The pod's log did not come, although logs can be read in this cluster. */
+    isUnreachable: ({ uid }: ChosenPod): boolean =>
+      knownPods.get(uid)?.lacksLog === true && logReader.hasReadAny(),
 
     /** Looks new pods up, and forgets all others. */
     select: async (policy: ReloadPolicy, pods: readonly ChosenPod[]): Promise<void> => {
@@ -187,7 +193,12 @@ function createLogReader(
   let hasReadLog = false;
   let compiledPattern: RE2JS | undefined;
 
-  return { readLogs, readLogTails, isForbidden: () => isLogForbidden };
+  return {
+    readLogs,
+    readLogTails,
+    isForbidden: () => isLogForbidden,
+    hasReadAny: () => hasReadLog,
+  };
 
   /** Uses the relative `sinceSeconds`, so that clock skew between us and the node does no harm. */
   async function readLogTails(pod: ChosenPod, scope: Scope, sinceSeconds: number): Promise<Sample> {
@@ -225,16 +236,19 @@ function createLogReader(
     query: object,
     signal: AbortSignal,
   ): Promise<string | null> {
-    const namespace = knownPods.get(uid)?.namespace;
-    if (namespace === undefined) return null;
+    const pod = knownPods.get(uid);
+    if (pod === undefined) return null;
+    const { namespace } = pod;
     const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
     try {
       const log = await openLog(kube, { namespace, name }, { ...query, timestamps: true }, limited);
       hasReadLog = true;
       isLogForbidden = false;
+      pod.lacksLog = false;
       return await text(log);
     } catch (error) {
       if (isKube(error, 'Forbidden')) isLogForbidden = true;
+      else pod.lacksLog = true;
       return null;
     }
   }
