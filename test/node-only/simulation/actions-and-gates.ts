@@ -283,8 +283,11 @@ export function playActionsAndGates(
     // - All pods run the candidate.
     const hasNoCanary =
       after.forgiven > 0 && !fake.serving.some((pod) => fake.revisionOf(pod) === before.candidate);
+    // `pin` gives new pods the config of the old ones, so the two sides have nothing to compare.
+    const isSameConfig = before.startedBy?.kind === 'Pin' && before.startedBy.skipsBakes === true;
     const cannotCompare =
-      usesErrorsGate && (after.isCure || hasNoCanary || isOnAllPods(situation, before));
+      usesErrorsGate &&
+      (after.isCure || isSameConfig || hasNoCanary || isOnAllPods(situation, before));
     // A wave that adds no pod continues the bake, whose pods were compared already.
     const reachOf = (wave: number) =>
       countReached(before.waves[wave]?.upTo ?? 0, fake.workload.wanted);
