@@ -3,7 +3,7 @@
  *
  *     node hack/bench/main.ts [plan] [errors] [sidecar] [fleet] [writes] [scale] [tenants] [link]
  *       [dashboard] [rollout] [start] [releases] [upgrade] [failover] [webhook] [external] [shared]
- *       [peers] [plugin] [idle]
+ *       [peers] [pace] [plugin] [idle]
  *
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' NAMESPACES=500 (`scale`; 0
  * skips that part), LINK_SIZES=10000 (`link`), BASELINE=folder (`link`, `plugin`), SHARED_SIZES='1
@@ -11,7 +11,7 @@
  * FLEET_BAKE=8 (`fleet`, which starts its control planes from KUBE_BIN), and
  * NODE_FLAGS='--max-semi-space-size=2' for the operator. `writes`, `scale`, `tenants`, `link`,
  * `dashboard` and `plugin` need their own control plane. `rollout`, `start`, `releases`, `upgrade`,
- * `failover`, `webhook`, `external`, `shared`, `peers` and `idle` need a whole cluster.
+ * `failover`, `webhook`, `external`, `shared`, `peers`, `pace` and `idle` need a whole cluster.
  * hack/bench/run.sh starts both. The exit code is 1 if a benchmark throws, or a count exceeds
  * its promised limit. Times never change the exit code. dist/bench/measurements.md has the last
  * result of each benchmark, as the table of docs/operations/measurements.md.
@@ -28,6 +28,7 @@ import { type BenchCluster, type Findings, renderRows, renderTable } from './fin
 import { fleetBench } from './fleet.ts';
 import { idleBench } from './idle.ts';
 import { linkBench } from './link.ts';
+import { paceBench } from './pace.ts';
 import { peersBench } from './peers.ts';
 import { planBench } from './plan.ts';
 import { pluginBench } from './plugin.ts';
@@ -66,6 +67,7 @@ const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   external: () => runOnCluster(externalBench),
   shared: () => runOnCluster(sharedBench),
   peers: () => runOnCluster(peersBench),
+  pace: () => runOnCluster(paceBench),
 };
 
 // `process.exit` runs the exit handlers, which kill the child processes.

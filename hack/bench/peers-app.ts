@@ -1,6 +1,6 @@
 /**
- * The app of the benchmark `peers`: a web server with an access log, a readiness probe and a
- * preStop hook.
+ * The app of the benchmarks `peers` and `pace`: a web server with an access log, a readiness probe
+ * and a preStop hook.
  */
 
 import { type Manifest, manifest } from '../../test/on-cluster/twin/stage/api.ts';
@@ -13,16 +13,20 @@ export const PORT = 8080;
 export type AppConfig = { readonly version: number; readonly failingPaths: readonly string[] };
 
 export type AppOptions = {
-  /** The app reads its file for each request. Otherwise it reads the file once, at its start. */
+  /** The app reads its file for each request. Otherwise it does so at its start and on SIGHUP. */
   readonly rereads: boolean;
   readonly annotations: Readonly<Record<string, string>>;
+  readonly probeSeconds?: number;
 };
 
 const SCRIPT = `
 const read = () => JSON.parse(fs.readFileSync('/config/app.json', 'utf8'));
-const atStart = read();
+const rereads = process.argv[1] === 'reread';
+let loaded = read();
+process.title = 'web';
+process.on('SIGHUP', () => (loaded = read()));
 http.createServer(({ method, url }, response) => {
-  const { version, failingPaths } = process.argv[1] === 'reread' ? read() : atStart;
+  const { version, failingPaths } = rereads ? read() : loaded;
   const status = failingPaths.includes(url) ? 500 : 200;
   if (url !== '/healthz') console.log(JSON.stringify({ method, path: url, status }));
   response.writeHead(status, { 'x-version': version }).end();
@@ -33,14 +37,14 @@ export function configManifest(config: AppConfig): Manifest {
   return manifest('v1', 'ConfigMap', 'web', { data: { 'app.json': JSON.stringify(config) } });
 }
 
-export function appManifests({ rereads, annotations }: AppOptions): readonly Manifest[] {
+export function appManifests({ rereads, annotations, probeSeconds = 2 }: AppOptions): readonly Manifest[] {
   const labels = { app: 'web' };
   const container = {
     ...containerOf('web'),
     image: 'localhost/node:24',
     command: ['node', '--eval', SCRIPT, rereads ? 'reread' : 'once'],
     envFrom: [],
-    readinessProbe: { httpGet: { path: '/healthz', port: PORT }, periodSeconds: 2 },
+    readinessProbe: { httpGet: { path: '/healthz', port: PORT }, periodSeconds: probeSeconds },
     lifecycle: { preStop: { sleep: { seconds: 5 } } },
     // All installs and their surge have to fit on a node with two cores.
     resources: { requests: { cpu: '20m' } },
