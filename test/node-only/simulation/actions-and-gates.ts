@@ -277,13 +277,13 @@ export function playActionsAndGates(
       before.waves.some(({ passedAt }) => passedAt !== null) &&
       (!isMeasured || isLastResultPass);
     const endsWave = isForward && opened > 0 && needsGate && !isCutShort;
-    // The gate `errors` cannot compare pods in three cases:
+    // The gate `errors` cannot compare pods in four cases:
     // - Bakes are skipped, because stable is failing and the canary is not (`isCure`).
     // - No canary is serving, and a promotion has accepted that failure (`forgiven`).
     // - All pods run the candidate.
+    // - `pin` skips its bakes, because the new pods get the config of the old ones.
     const hasNoCanary =
       after.forgiven > 0 && !fake.serving.some((pod) => fake.revisionOf(pod) === before.candidate);
-    // `pin` gives new pods the config of the old ones, so the two sides have nothing to compare.
     const isSameConfig = before.startedBy?.kind === 'Pin' && before.startedBy.skipsBakes === true;
     const cannotCompare =
       usesErrorsGate &&
