@@ -37,7 +37,11 @@ export function configManifest(config: AppConfig): Manifest {
   return manifest('v1', 'ConfigMap', 'web', { data: { 'app.json': JSON.stringify(config) } });
 }
 
-export function appManifests({ rereads, annotations, probeSeconds = 2 }: AppOptions): readonly Manifest[] {
+export function appManifests({
+  rereads,
+  annotations,
+  probeSeconds = 2,
+}: AppOptions): readonly Manifest[] {
   const labels = { app: 'web' };
   const container = {
     ...containerOf('web'),
