@@ -8,7 +8,6 @@
 import assert from 'node:assert/strict';
 import { loadavg } from 'node:os';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { policiesAt } from '../../lib/kube/client.ts';
 import { isUnproved } from '../../lib/model/reasons.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { PROTECT_LABEL } from '../../lib/workloads/pod-marks.ts';
@@ -92,10 +91,12 @@ async function installApp({ kube, follow, after }: BenchCluster, contender: Cont
   for (const object of appManifests({ ...contender, probeSeconds: 10 }))
     await apply(kube, object, namespace);
   const pods = await follow<Pod>(`/api/v1/namespaces/${namespace}/pods`);
-  const policies = await follow<ReloadPolicy>(policiesAt(namespace));
+  const policies = await follow<ReloadPolicy>(
+    `/apis/${API}/namespaces/${namespace}/reloadpolicies`,
+  );
   await waitUntil(`${namespace} is Ready`, () => pods.list().filter(isReady).length === REPLICAS);
 
-  const progress = () => progressOf(policies.list()[0]?.status ?? {});
+  const progress = () => progressOf(policies.list()[0]?.status);
   if (contender.handle !== undefined) {
     const targets = { workload: { kind: 'Deployment', name: 'web' } };
     const spec = { targets, sources: [{ configMap: { name: 'web' } }], handle: contender.handle };

@@ -65,7 +65,7 @@ for (const [given, changePod, gates, bakeMs] of [
   ['the policy has a metrics gate', (pod) => pod, [METRICS_GATE], 10_000],
 ] satisfies [string, (pod: TargetPod) => TargetPod, Gate[], number][])
   test(`the first wave bakes for ${bakeMs / 1000} s if ${given}`, async () => {
-    const situation = (await anOldFleet()).situation();
+    const situation = (await anOldWorkload()).situation();
     const pods = situation.pods.map((pod, i) => (i === 0 ? changePod(pod) : pod));
     const { progress } = plan({ ...situation, pods, policy: { ...situation.policy, gates } });
     assert.equal(progress.startedBy?.kind, 'Pin');
