@@ -76,3 +76,20 @@ test('an abort to a revoked Secret is refused by the check of the planner', () =
   const policy = aPolicy({ ...rolling, stableRevision: stable.name, revisions: [stable], memory });
   assert.match(previewAction('abort', policy, []).refusal ?? '', /Secret db is revoked/);
 });
+
+test('a freeze refuses no undo to the previous revision, as in the planner', () => {
+  const earlier = [{ revision: aRevision('a', 'a').name, specs: 's', leftAt: 1 }];
+  const reasons = [{ reason: 'Frozen', text: 'the namespace shop is frozen' }];
+  const undoIn = (stableSpecs: string) =>
+    previewUndo(aRevision('b', 'a'), { reasons, memory: { progress: { earlier, stableSpecs } } });
+  assert.equal(undoIn('s').refusal, null);
+  assert.equal(undoIn('other pod specs').refusal, 'the namespace shop is frozen');
+});
+
+test('a retry in a frozen namespace does not promise a rollout now', () => {
+  const failed = { revision: STABLE, rollout: 7, reason: 'GateFailed', message: 'm' };
+  const quarantined = [{ ...failed, failureTime: '2026-11-02T10:44:00Z' }];
+  const policy = aPolicy({ ...healthy, rollout: 7, sourceRevision: STABLE, quarantined });
+  const { effect } = previewAction('retry', policy, [], { isFrozen: true });
+  assert.match(effect, /after this hold has ended: the namespace shop is frozen/);
+});

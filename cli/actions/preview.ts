@@ -17,7 +17,7 @@ import { BLANK_REQUEST, chooseUndoTarget, toUndoRequest } from '../../lib/policy
 import { isRevoked } from '../../lib/sources/revisions.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { causeOf, type View } from '../../operator/plan/state/index.ts';
+import { causeOf, digestSpecs, type View } from '../../operator/plan/state/index.ts';
 import { viewOf, whyActionRefused, whyRefused } from '../../operator/plan/steps/index.ts';
 import {
   describeNoRollout,
@@ -43,9 +43,11 @@ export type ActionPreview = {
 /** `reloads` is oldest first. */
 export function previewAction(
   name: ActionName,
-  policy: ReloadPolicy,
+  stored: ReloadPolicy,
   reloads: readonly Reload[],
+  { isFrozen = false } = {},
 ): ActionPreview {
+  const policy = withStops(stored, isFrozen);
   const { rollout = 0, candidateRevision: revision = '', reasons = [] } = policy.status ?? {};
   const defaults = { args: [name, policy.metadata.name], target: { rollout, revision } };
   const preview = { ...defaults, ...PREVIEWS[name](policy, reloads) };
@@ -53,6 +55,19 @@ export function previewAction(
   const refusal = isOff ? 'Fleet Reload is switched off in this namespace' : preview.refusal;
   const say = (text: string) => oneLine(shortenDigests(text));
   return { ...preview, effect: say(preview.effect), refusal: refusal && say(refusal) };
+}
+
+/** The status names a pause or a freeze only while it holds something. */
+function withStops(policy: ReloadPolicy, isFrozen: boolean): ReloadPolicy {
+  const { metadata, spec, status = {} } = policy;
+  const { reasons = [] } = status;
+  const stops = [
+    ...(spec.paused ? [{ reason: 'PolicyPaused' }] : []),
+    ...(isFrozen
+      ? [{ reason: 'Frozen', text: `the namespace ${metadata.namespace} is frozen` }]
+      : []),
+  ].filter((stop) => reasons.every(({ reason }) => reason !== stop.reason));
+  return { ...policy, status: { ...status, reasons: [...reasons, ...stops] } };
 }
 
 type Preview = Pick<ActionPreview, 'effect' | 'refusal'> & Partial<ActionPreview>;
@@ -208,7 +223,12 @@ function viewOfStatus(policy: ReloadPolicy, reloads: readonly Reload[]): View {
     const secrets = sources.filter((it) => isRevoked(memory?.revoked ?? [], it));
     return [revision, secrets.map(({ name }) => name)] as const;
   });
-  const progress = progressOf(status) ?? INITIAL_PROGRESS;
+  const stored = progressOf(status) ?? INITIAL_PROGRESS;
+  // The view has no workloads, so their digest stands for the pod specs that are serving.
+  const earlier = stored.earlier.map((it) =>
+    it.specs === stored.stableSpecs ? { ...it, specs: digestSpecs([]) } : it,
+  );
+  const progress = { ...stored, earlier };
   const situation: Situation = {
     policy: toPlannerPolicy(spec),
     source: findSourceFault(progress.reasons) ?? {

@@ -9,6 +9,7 @@ import { identify, isGenerated, policiesSelecting } from '../../lib/inject/claim
 import { PODS, pathIn } from '../../lib/kube/client.ts';
 import { isKube, KubeError } from '../../lib/kube/errors.ts';
 import { toPublicReason } from '../../lib/model/public-status.ts';
+import { explain } from '../../lib/policy/explain.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { isJob } from '../../lib/workloads/pod-config.ts';
@@ -120,7 +121,7 @@ export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[
 export function checkPolicy(policy: ReloadPolicy): Finding {
   const { name } = policy.metadata;
   const title = `policy ${name}`;
-  const { phase, message, conditions = [] } = policy.status ?? {};
+  const { phase, conditions = [] } = policy.status ?? {};
   if (phase === undefined) return undecided(title, 'it has not been reconciled yet');
   const unprotected = conditions.find((it) => it.type === 'Protected' && it.status === 'False');
   // A user who may not run the probe learns of a blocked webhook here.
@@ -129,7 +130,7 @@ export function checkPolicy(policy: ReloadPolicy): Finding {
     ['WebhookBlocked', 'HandleUnusable', 'CommandOutdated'].includes(unprotected.reason)
   )
     return failed(title, unprotected.message);
-  if (phase === 'Degraded') return failed(title, `it is Degraded, ${message}: ${adviseGet(name)}`);
+  if (phase === 'Degraded') return failed(title, sayState(policy));
   const doubts = [
     ...listDoubts(policy, unprotected),
     ...warnOfUnconfirmed(policy),
@@ -140,10 +141,12 @@ export function checkPolicy(policy: ReloadPolicy): Finding {
 
 /** `unprotected` is the condition Protected, if it is False. */
 function listDoubts(
-  { metadata: { name, generation = 0 }, status = {} }: ReloadPolicy,
+  policy: ReloadPolicy,
   unprotected: { readonly reason: string; readonly message: string } | undefined,
 ): readonly string[] {
-  const { phase, message, reasons = [], observedGeneration = generation } = status;
+  const { metadata, status = {} } = policy;
+  const { name, generation = 0 } = metadata;
+  const { phase, reasons = [], observedGeneration = generation } = status;
   const { managed = 0, connected = 0 } = status.pods ?? {};
   // If the pause and the missing protection have the same reason, it is reported once.
   const hasOwnPause =
@@ -151,7 +154,7 @@ function listDoubts(
     (unprotected === undefined || unprotected.reason !== toPublicReason(reasons[0]?.reason ?? ''));
   const doubts: string[] = [];
   if (observedGeneration < generation) doubts.push('its status describes an older spec');
-  if (hasOwnPause) doubts.push(`it is Paused, ${message}: ${adviseGet(name)}`);
+  if (hasOwnPause) doubts.push(sayState(policy));
   if (unprotected) doubts.push(`it is not protected: ${unprotected.message}`);
   if (connected < managed)
     doubts.push(
@@ -160,8 +163,11 @@ function listDoubts(
   return doubts;
 }
 
-function adviseGet(name: string): string {
-  return `for details, run kubectl reload get ${name}`;
+/** The explanation's own step may be to run this very command. */
+function sayState(policy: ReloadPolicy): string {
+  const { what, why } = explain(policy);
+  const advice = `for details, run kubectl reload get ${policy.metadata.name}`;
+  return `it is ${policy.status?.phase}, ${why ?? what}: ${advice}`;
 }
 
 /** The check is skipped if the user may not list policies or workloads. */

@@ -49,7 +49,9 @@ ConfigMap web, conf: changed, 31 → 33 bytes
   4
   5
 -   old
+?   ^^^
 +   newer
+?   ^^^^^
   7
   8
   9

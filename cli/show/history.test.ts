@@ -30,9 +30,9 @@ test('the history lists the newest rollout first, with its duration so far', () 
   assert.equal(
     renderRollouts(RELOADS, { wide: false, now: NOW }),
     `
-ROLLOUT   REVISION           OUTCOME     TOOK   APPLIED   AGE   WHY
-7         9c01d2e4b6a83f2a   under way   60s    -         3m    the sources changed (edited by kubectl-client-side-apply)
-6         3f2a9c01d2e4b6a8   Succeeded   90s    4/4       3m    the sources changed (edited by kubectl-client-side-apply)
+ROLLOUT   STARTED                REVISION           OUTCOME     TOOK   APPLIED   MANAGER                     WHY
+7         2026-11-02T10:44:00Z   9c01d2e4b6a83f2a   under way   60s    -         kubectl-client-side-apply   the sources changed
+6         2026-11-02T10:42:00Z   3f2a9c01d2e4b6a8   Succeeded   90s    4/4       kubectl-client-side-apply   the sources changed
 `.slice(1),
   );
 });
@@ -40,7 +40,15 @@ ROLLOUT   REVISION           OUTCOME     TOOK   APPLIED   AGE   WHY
 test('wide output shows the origin of each rollout and the reason for its outcome', () => {
   assert.match(
     renderRollouts(RELOADS, { wide: true, now: NOW }),
-    /by kubectl-client-side-apply\) {3}3f2a9c01d2e4b6a8 {3}wave 1 of 3 is baking\n/,
+    /changed {3}3f2a9c01d2e4b6a8 {3}Rolling out\.\n.* {3}every wave passed\n/,
+  );
+});
+
+test('the history names the Helm revision and the commit, and no person', () => {
+  const spec = { changedBy: 'helm', helm: { release: 'shop', revision: 7 }, change: '3f2a9c1' };
+  assert.match(
+    renderRollouts([aReload(5, spec)], { wide: false, now: NOW }),
+    /HELM +CHANGE +MANAGER +WHY\n5 .* shop 7 +3f2a9c1 +helm +the sources changed\n$/,
   );
 });
 
@@ -146,5 +154,5 @@ test('the estimate states that it excludes approvals', () => {
 test('the history says what each rollout changed', () => {
   const reload = aReload(7, { summary: 'ConfigMap web, a.conf' }, {});
   const table = renderRollouts([reload], { wide: false, now: NOW });
-  assert.match(table, / ConfigMap web, a\.conf: the sources changed /);
+  assert.match(table, / ConfigMap web, a\.conf: the sources changed$/m);
 });

@@ -72,8 +72,7 @@ web  Progressing
 ├─ stable     3f2a9c01d2e4b6a8
 ├─ candidate  9c01d2e4b6a83f2a
 └─ web-7  [█████░░░░░░░░░░░░░░░] 1 of 4 on the candidate
-   │  the sources changed (edited by
-   │  kubectl-client-side-apply)
+   │  the sources changed (by kubectl-client-side-apply)
    ├─ ✓ wave 1  up to 1  1 in all, done after 4s
    │  └─ ✓ web-a  9c01d2e4b6a83f2a  Confirmed
    ├─ ● wave 2  up to 50%  2 in all, open, approved by alice
@@ -113,7 +112,7 @@ test('between rollouts, the tree shows the pods and the last outcome', () => {
     phase: 'Degraded',
     message: 'quarantined',
   });
-  const reload = aReload(6, {}, { message: 'web-a refused it' });
+  const reload = aReload(6, {}, { outcome: 'RolledBack', message: 'web-a refused it' });
   assert.equal(
     renderTree(buildPolicyTree({ policy, reload, pods: PODS.slice(2, 3) }), {
       columns: null,
@@ -124,6 +123,7 @@ web  Degraded
 │  quarantined
 ├─ stable     3f2a9c01d2e4b6a8
 ├─ web-6  RolledBack
+│     the sources changed (by kubectl-client-side-apply)
 │     web-a refused it
 └─ 1 pod
    └─ ✓ web-c  3f2a9c01d2e4b6a8  Confirmed

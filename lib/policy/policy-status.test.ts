@@ -153,6 +153,7 @@ test('all that the planner remembers can be written to a status and read back wi
 
 /** Status fields that are not derived from the progress of the planner. */
 const FIELDS_NOT_FROM_PROGRESS = [
+  'message',
   'observedGeneration',
   'revisions',
   'pods',

@@ -134,6 +134,10 @@ function buildMemory(
 ): StatusFacts['memory'] {
   const { policy, situation, contents } = observed;
   const files = maxFilesIn(contents);
+  // A freeze must not cause a write for each policy that is at rest.
+  const isHeldByClusterFreeze =
+    context.freezes.get(context.namespace) != null &&
+    progress.reasons.some(({ reason }) => reason === 'Frozen');
   return {
     version: MEMORY_VERSION,
     ...(situation.blockedWebhookPort !== undefined && { isWebhookBlocked: true }),
@@ -144,7 +148,7 @@ function buildMemory(
     ...(fleet && { fleet }),
     ...collectNotes(observed, progress, context.cache.probeLookups.get(policy.metadata.uid)),
     remarks: [input.otherVerdict, input.unreadEntry].filter((it) => it != null),
-    ...(context.freezes.get(context.namespace) != null && { frozenNamespace: context.namespace }),
+    ...(isHeldByClusterFreeze && { frozenNamespace: context.namespace }),
     ...(situation.harm && { harm: situation.harm }),
     ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
     ...(whyAllLive(input) !== null && { readsLive: true }),
