@@ -28,9 +28,9 @@ import {
   retryableRevisions,
 } from './request.ts';
 
-export type ActionName = 'approve' | 'pause' | 'resume' | 'promote' | 'abort' | 'retry' | 'undo';
+type ActionName = 'approve' | 'pause' | 'resume' | 'promote' | 'abort' | 'retry' | 'undo';
 
-export type ActionPreview = {
+type ActionPreview = {
   /** The command line, without `--reason`. */
   readonly args: readonly string[];
   readonly effect: string;

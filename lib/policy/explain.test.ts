@@ -66,6 +66,13 @@ test("a failed gate keeps both figures, whatever the app's log has", () => {
   );
 });
 
+test("a gate that has found a rejected reload gives way to the app's line", () => {
+  const text =
+    'gate errors: web-1 logged an error about its config. See kubectl logs -n shop web-1';
+  const [, why] = show(failed('GateFailed', text), { appLine: 'ERROR invalid value' });
+  assert.equal(why, 'Why: the app logged: ERROR invalid value');
+});
+
 const CRASH = failed('PodRestarted', 'web-1 restarted');
 for (const [changes, what] of [
   [{ outcome: undefined }, 'Rolling back. 1 of 3 pods had the edit, for 22s.'],

@@ -98,12 +98,15 @@ function isFailure({ code }: Statement): boolean {
 }
 
 const LOG_COMMAND = /^kubectl logs .* may say why$/;
-const GATE = /^gate (\S+): /;
+const GATE = /^gate \S+: /;
 
-/** A refusal without `kubectl logs` has the app's answer already. So do the figures of a gate. */
+/**
+ * A refusal without `kubectl logs` has the app's answer already. A gate has its own figures, unless
+ * it has found in the log that the app rejected the files.
+ */
 function pointsToLog({ code, clauses }: Statement): boolean {
-  const gate = GATE.exec(clauses[0] ?? '')?.[1];
-  if (gate !== undefined) return gate === 'refusal';
+  const [first = ''] = clauses;
+  if (GATE.test(first)) return first.includes('See kubectl logs');
   if (code === 'PodRefused') return clauses.some((clause) => LOG_COMMAND.test(clause));
   return ['PodRestarted', 'PodNotReady', 'Undecided', 'PodsFailing'].includes(code);
 }

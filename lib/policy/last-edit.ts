@@ -110,7 +110,7 @@ function listEditsOf({ metadata: { managedFields = [], annotations } }: ManagedO
   });
 }
 
-export type HelmRevision = {
+type HelmRevision = {
   readonly number: number;
   readonly createdAt: number;
   readonly status: string | undefined;
@@ -155,7 +155,7 @@ export function findServingRevision(
   revisions: readonly HelmRevision[],
   { memory }: ReloadPolicyStatus,
 ): number | undefined {
-  if (memory?.leftStable === undefined) return undefined;
+  if (memory?.leftStable === undefined || memory.leftStable.backAt !== undefined) return undefined;
   const { at, manager = 'helm' } = memory.leftStable;
   const atThatTime = helmRevisionAt(revisions, at);
   if (atThatTime === undefined) return undefined;

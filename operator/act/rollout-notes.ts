@@ -87,18 +87,25 @@ export function listCanaries(
   });
 }
 
+/** One `helm upgrade` may revert the config, and bring a bad template within this time. */
+const SAME_UPGRADE_MS: Millis = 30_000;
+
 /** When the user's objects first asked for something that is not stable. Later edits keep it. */
 function noteLeftStable(
   { policy: { status }, reading, situation }: Observed,
   progress: Progress,
 ): Memory['leftStable'] {
   const { progress: before, lastRead, now } = situation;
-  if (!hasPendingChange(progress, lastRead)) return undefined;
   const hasNewStable =
     before?.stable !== progress.stable ||
     (before.candidate !== null && progress.outcome === 'Succeeded');
-  if (!hasNewStable && hasPendingChange(before, status?.sourceRevision))
-    return status?.memory?.leftStable;
+  const kept = hasNewStable ? undefined : status?.memory?.leftStable;
+  if (!hasPendingChange(progress, lastRead)) return kept && { ...kept, backAt: kept.backAt ?? now };
+  if (!hasNewStable && hasPendingChange(before, status?.sourceRevision)) return kept;
+  if (kept?.backAt !== undefined && now < kept.backAt + SAME_UPGRADE_MS) {
+    const { backAt: _backAt, ...first } = kept;
+    return first;
+  }
   if (reading.kind !== 'present' || lastRead === progress.stable) return { at: now };
   const at = Math.max(0, ...reading.editedAt.values()) || now;
   return { at, ...(reading.changedBy !== null && { manager: reading.changedBy }) };
