@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { type TestContext, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { MIN_READ_WATCH_MS } from '../../lib/protocol/reads.ts';
 import { swap } from '../files/swap.ts';
 import { EMPTY_JOURNAL, type Journal } from '../state/journal.ts';
@@ -26,12 +27,13 @@ function aStartedApp(t: TestContext, { alone = [] as string[], hasInotify = true
     instances.add(inotify);
     return { ...inotify, close: () => instances.delete(inotify) && inotify.close() };
   };
+  const onChange = t.mock.fn();
   const create = () =>
     createReadWatcher({
       folders: volumes.folders,
       state: volumes.root,
       now: () => clock.now,
-      onChange: () => {},
+      onChange,
       open,
     });
   const pathOf = (key: string) =>
@@ -54,6 +56,7 @@ function aStartedApp(t: TestContext, { alone = [] as string[], hasInotify = true
     pathOf,
     report,
     instances,
+    onChange,
     watcher: () => watcher,
     edit(texts: Record<string, string>): void {
       onDisk = volumes.put('r', { 'configmaps/web': { ...FIRST, ...texts } });
@@ -222,3 +225,16 @@ for (const hasInotify of [true, false])
     app.edit({ hosts: 'c' });
     assert.equal(app.report().isBlind, hasInotify ? undefined : true);
   });
+
+test('a read is announced, even if another caller has asked for the report first', async (t) => {
+  const app = aReadyApp(t);
+  app.edit({ hosts: 'b' });
+  app.watcher().noteFired(false);
+  await setImmediate();
+  app.onChange.mock.resetCalls();
+
+  app.read('main.conf', 'hosts');
+  assert.deepEqual([app.states(), app.instances.size], [['hosts Read'], 0]);
+  await setImmediate();
+  assert.notEqual(app.onChange.mock.callCount(), 0);
+});

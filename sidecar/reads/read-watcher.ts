@@ -44,7 +44,7 @@ type Dependencies = {
   readonly state: string;
   /** A monotonic clock, in ms. */
   readonly now: () => number;
-  /** The report may have changed while no reload was running. */
+  /** The report has changed by a read, or because the time for one is over. */
   readonly onChange: () => void;
   readonly open?: () => Inotify | null;
 };
@@ -57,11 +57,7 @@ export type ReadWatcher = ReturnType<typeof createReadWatcher>;
 export function createReadWatcher(dependencies: Dependencies) {
   const { folders, now, onChange, open = openInotify } = dependencies;
   const file = path.join(dependencies.state, LEDGER_FILE);
-  const watches = createWatches(folders, open, () => {
-    const before = ledger;
-    poll();
-    if (ledger !== before) onChange();
-  });
+  const watches = createWatches(folders, open, () => poll());
   /** Both are null until the app may have started. */
   let ledger: Ledger | null = null;
   let shown: DiskRevision | null = null;
@@ -73,11 +69,19 @@ export function createReadWatcher(dependencies: Dependencies) {
   const update = (change: (before: Ledger) => Ledger): void => {
     ledger &&= change(ledger);
   };
+  /** Any caller may be the one that finds news. `onChange` polls, too, so it runs afterwards. */
+  const announce = (change: (before: Ledger) => Ledger): void => {
+    const before = ledger;
+    update(change);
+    if (ledger !== before) queueMicrotask(onChange);
+  };
   const takeReads = (): void => {
     const [names, since] = [watches.drain(), drainedAt];
     drainedAt = now();
     if (commands.ignored === 0)
-      update((it) => afterReads(it, names, commands.doubtful > 0 ? 'doubtful' : drainedAt, since));
+      announce((it) =>
+        afterReads(it, names, commands.doubtful > 0 ? 'doubtful' : drainedAt, since),
+      );
   };
   const watchAwaited = (): void => {
     if (ledger === null || shown === null) return;
@@ -98,7 +102,7 @@ export function createReadWatcher(dependencies: Dependencies) {
   };
   const poll = (): void => {
     takeReads();
-    update((it) => afterTime(it, now()));
+    announce((it) => afterTime(it, now()));
     if (ledger?.startEndsAt === null && ledger.reload === null) watches.close();
     save();
   };
