@@ -95,6 +95,14 @@ for (const [title, script, message] of [
     'seq 500; echo zone: error; echo in line 2; exit 1',
     'exited with 1: ⟦zone: error in line 2⟧',
   ],
+  ...['a.conf(9): unrecognized: x', 'Bad option x', 'Cannot parse x', 'x at line 9'].map(
+    (line) =>
+      [
+        `"${line}" is a complaint`,
+        `seq 500; echo '${line}'; echo end; exit 1`,
+        `exited with 1: ⟦${line} end⟧`,
+      ] as const,
+  ),
   ['an output of 60 MB keeps its end', 'seq 8000000; exit 1', 'exited with 1: ⟦8000000⟧'],
   ['control characters are escaped', 'printf "\\033[2J⟧"; exit 1', 'exited with 1: ⟦\\u001b[2J⟧'],
   [

@@ -107,7 +107,8 @@ export function inVolume<Context extends LoopContext>(digest: string, context: C
 /** A shell's exit code for a program that it cannot find. */
 const NOT_FOUND = 127;
 const MAX_QUOTE_LENGTH = 300;
-const COMPLAINT = /emerg|error|fail|fatal|invalid|message from|unexpected|unknown/i;
+const COMPLAINT =
+  /emerg|error|fail|fatal|illegal|invalid|message from|unable|unexpected|unknown|unrecogni[sz]ed|unsupported|\b(?:bad|can ?not|can't|could not|(?:at|on) line \d+)\b/i;
 
 /**
  * Returns the output as one line. A check may print much before it complains, such as a line for
