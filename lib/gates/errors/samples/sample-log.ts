@@ -22,6 +22,7 @@ const STATUS_IN_LINE: readonly RegExp[] = [
   /Request finished HTTP\/\S{1,3} \w{1,7} \S{1,500} (?:\S{1,80} ){0,2}?- ([1-5]\d\d) /, // ASP.NET Core
   /\| {1,3}([1-5]\d\d) {1,3}\| {1,20}[\d.]{1,12}[nµm]?s/, // Gin, Fiber
   /\b(?:GET|HEAD|POST|PUT|PATCH|DELETE) \/\S{0,500} (?:HTTP\/[\d.]{1,3} )?([1-5]\d\d)\b/, // morgan, Koa, Next.js
+  /^\d{10}\.\d{3} {1,6}\d{1,9} \S{1,60} [A-Z_]{3,60}\/([1-5]\d\d) /, // Squid
   /" (NOERROR|FORMERR|SERVFAIL|NXDOMAIN|NOTIMP|REFUSED) qr\b/, // CoreDNS
 ];
 

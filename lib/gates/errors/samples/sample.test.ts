@@ -36,6 +36,8 @@ for (const [format, line] of Object.entries({
     '10.0.0.1 - - [26/Dec/2026 10:00:00] "\u001b[35m\u001b[1mGET /orders HTTP/1.1\u001b[0m" STATUS -',
   uWSGI:
     '[pid: 7|app: 0|req: 1/1] 10.0.0.1 () GET /orders => generated 2 bytes in 3 msecs (HTTP/1.1 STATUS) 2 headers',
+  Squid:
+    '1798279200.123      3 10.0.0.1 TCP_MISS/STATUS 312 GET http://web/orders - HIER_DIRECT/10.0.0.2 text/html',
   Rails: 'I, [2026-12-26T10:00:00.1 #1]  INFO -- : [id] Completed STATUS Some Words in 3ms',
   'ASP.NET Core': '      Request finished HTTP/1.1 GET http://web/orders - STATUS 0 - 3.1ms',
   'ASP.NET Core 6': '      Request finished HTTP/1.1 GET http://web/orders - - - STATUS 0 - 3.1ms',
