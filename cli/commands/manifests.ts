@@ -216,6 +216,7 @@ export function proposePolicy(
 const BLANKS_HELP = [
   'If the app can reload, remove the first # of each line below, and fill in the commands.',
   'check is optional. If the app reloads on SIGHUP, replace exec by signal: { process: NAME }.',
+  'A wrong value can pass the probes, so let gates.http or gates.exec send a real request.',
 ];
 
 /**
