@@ -78,7 +78,7 @@ for (const [container, how] of [
   ],
 ] as const)
   test(`nginx gets no reload for a template that ${how} renders`, () =>
-    assert.equal(propose('nginx:1', container).spec.handle, undefined));
+    assert.doesNotMatch(propose('nginx:1', container).stdout, /handle/));
 
 test('a key that the app is known to read only at its start goes into restartOn', () => {
   const startOnly = [{ kind: 'ConfigMap', name: 'web', key: 'main.conf' }] as const;

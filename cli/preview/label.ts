@@ -9,8 +9,9 @@ import {
   type Deliveries,
   type SourceState,
 } from '../../lib/delivery/choose-deliveries.ts';
+import type { ConfigShape } from '../../lib/delivery/config-shape.ts';
 import { type DeliveryFields, toPolicyFields } from '../../lib/delivery/delivery-fields.ts';
-import { profilesOfClass } from '../../lib/delivery/recognize-programs.ts';
+import { isRenderedAtStart, profilesOfClass } from '../../lib/delivery/recognize-programs.ts';
 import { categorize } from '../../lib/delivery/source-category.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { CLASSES, pathOf } from '../../lib/kube/client.ts';
@@ -88,7 +89,7 @@ export function previewLabel(
     liveBan: findBans('', { classOf, bindingClassIn: () => surroundings.bindingClass ?? null })
       .live,
   });
-  const deliveries = command ? reloadSources(chosen, command) : chosen;
+  const deliveries = command ? reloadSources(chosen, shape, command) : chosen;
   const fields = withCommand(toPolicyFields(deliveries, shape), command);
   const manifest = generatePolicy(protectable, className, fields);
   const { name } = manifest.metadata;
@@ -108,9 +109,17 @@ export function previewLabel(
 }
 
 /** A source that the label would leave to the kubelet, such as a certificate, stays live. */
-function reloadSources(deliveries: Deliveries, command: ProposedCommand): Deliveries {
+function reloadSources(
+  deliveries: Deliveries,
+  { uses }: ConfigShape,
+  command: ProposedCommand,
+): Deliveries {
+  const rendered = uses.filter((use) =>
+    deliveries.programs.some((it) => isRenderedAtStart(it, use)),
+  );
+  const reloadable = new Set(command.sources).difference(new Set(rendered.map((it) => it.source)));
   const isReloaded = ({ source, delivery, reason }: SourceDelivery) =>
-    command.sources.includes(source) && (delivery !== 'Live' || reason in HARMS);
+    reloadable.has(source) && (delivery !== 'Live' || reason in HARMS);
   const sources = deliveries.sources.map(
     (it): SourceDelivery => (isReloaded(it) ? { ...it, delivery: 'Reload' } : it),
   );
