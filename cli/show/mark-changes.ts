@@ -52,7 +52,8 @@ function markPair(before: string, after: string): readonly [Line, Line] {
   const blocks = matchTokens(before.match(TOKEN) ?? [], after.match(TOKEN) ?? []);
   const shared = blocks.flatMap((it) => ('same' in it ? it.same : [])).join('').length;
   const looksEqual = visibleText(before) === visibleText(after);
-  if (!looksEqual && shared < MIN_SHARED * Math.min(before.length, after.length))
+  const isOneBlank = before.trim() === '' || after.trim() === '';
+  if (!looksEqual && (isOneBlank || shared < MIN_SHARED * Math.min(before.length, after.length)))
     return [unmarked(before), unmarked(after)];
   const toLine = (side: 'removed' | 'added') =>
     blocks.flatMap((block, i): DiffPart | [] => {

@@ -102,6 +102,16 @@ test('a success takes one line, which keeps its caveats and not the figures', ()
   assert.equal(sayStatus({ metadata, status }, 512), line);
 });
 
+test('the line of a success names a gate that has judged no wave', () => {
+  const say = (text: string) =>
+    show({ phase: 'Healthy', reasons: [{ reason: 'Succeeded', revision: 'r2', text }] })[0];
+  assert.equal(say('ok; gate a: not judged: no data'), 'r2 is stable: ok. Gate a gave no verdict');
+  assert.equal(
+    say('ok; in wave 1, gate a: passed; in wave 2, gate a: not judged: no data'),
+    'r2 is stable: ok',
+  );
+});
+
 test('an edit that waits says so, and does not speak of the last success', () => {
   const reasons = [
     { reason: 'Succeeded', revision: 'r1', text: '3 pods stayed Ready' },

@@ -78,11 +78,19 @@ function explainSuccess(statements: readonly Statement[], remarks: readonly stri
   const start = success.findIndex((clause) => GATE_FIGURES.test(clause));
   const figures = start < 0 ? [] : success.slice(start);
   const clauses = statements.flatMap((it) => it.clauses).filter((it) => !figures.includes(it));
-  const what = joinClauses([...clauses, ...remarks]);
   // A gate's figures have clauses of their own.
   const gates = figures.join('; ').split(/; (?=(?:in wave \d+, )?gate \S+: )/);
+  const what = joinClauses([...clauses, ...sayUnjudged(gates), ...remarks]);
   const details = gates.filter(Boolean).map((it) => toSentence(joinClauses(splitClauses(it))));
   return { what, why: null, next: null, details };
+}
+
+/** A gate that has judged no wave is a caveat, so the one line names it. */
+function sayUnjudged(figures: readonly string[]): readonly string[] {
+  const byGate = Map.groupBy(figures, (it) => /gate \S+(?=: )/.exec(it)?.[0] ?? '');
+  return [...byGate]
+    .filter(([gate, all]) => all.every((it) => it.includes(`${gate}: not judged`)))
+    .map(([gate]) => `${gate} gave no verdict`);
 }
 
 /** A finding, or else the failure, or else the first reason of the policy's phase. */

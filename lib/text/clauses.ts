@@ -12,8 +12,8 @@ export function splitClauses(text: string): readonly string[] {
   return [...clauses, text.slice(start)];
 }
 
-/** An English word. A command, a pod's name, a field or a revision keeps its case. */
-const FIRST_WORD = /^(?!kubectl |helm |[a-f]{8})[a-z]+(?=[ ,:]|$)/;
+/** An English word. A command, a field, a revision, a pod and a user keep their case. */
+const FIRST_WORD = /^(?!kubectl |helm |[a-f]{8}|\S+ skipped )[a-z]+(?=[ ,:]|$)/;
 
 /** `the policy is paused` becomes `The policy is paused.` */
 export function toSentence(clause: string): string {
