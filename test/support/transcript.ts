@@ -77,7 +77,7 @@ function masking(namespace: string): (text: string) => string {
       .replaceAll(/\b(master|workers?) [0-9]+(, [0-9]+)*/g, '$1 <pid>')
       // A gate goes on measuring while its wave waits for an approval.
       .replaceAll(/(?<=│ +not judged: ).*/g, '<why>')
-      .replaceAll(/\b[0-9]+[smh]\b/g, '<time>')
+      .replaceAll(/\b[0-9]+[smh]\b|\b\d{4}-\d\d-\d\dT[\d:]+Z/g, '<time>')
       // Each new default changes the size of a policy.
       .replaceAll(/(?<=ReloadPolicy \S+, spec: changed, )[0-9]+ → [0-9]+ bytes/g, '<size>')
       // Column widths depend on the masked values, so collapse the padding.
