@@ -25,6 +25,7 @@ import {
   affordableBakeMs,
   makesUpForShortBakes,
   openBakeMs,
+  pinsWithoutBakes,
   secondTryBakeMs,
 } from '../waves/index.ts';
 import type { Wait } from './await-pods.ts';
@@ -58,7 +59,9 @@ export function judgeBake(
     !isPromoted(rollout) && policy.gates.some(({ kind }) => kind !== 'errors');
   if (needsMeasurement && rollout.kind !== 'Baking') return { ...wait, until: now };
 
-  if (gates.every(({ kind }) => kind === 'pass')) return { kind: 'pass' };
+  const haveGatesPassed = gates.every(({ kind }) => kind === 'pass');
+  if (haveGatesPassed)
+    return awaitsLastDeletion(view) ? { ...wait, until: null } : { kind: 'pass' };
   const unmeasurable = gates.filter(({ kind }) => kind === 'pause' || kind === 'unknown');
   const until = earliest(gates.map((gate) => gate.until ?? null));
   if (unmeasurable.length === 0) return { ...wait, until };
@@ -67,6 +70,19 @@ export function judgeBake(
   ];
   if (gates.some(({ kind }) => kind === 'pause')) unknown.push({ reason: 'AwaitingGateFix' });
   return { ...wait, until, reasons: unknown };
+}
+
+/**
+ * Without a bake, `pin` would succeed a moment before its last detached pod is deleted, and report
+ * that pod as unprotected. It does not wait for a deletion that was refused.
+ */
+function awaitsLastDeletion(view: ActiveView): boolean {
+  const { rollout, answers, owners, removed } = view;
+  if (!pinsWithoutBakes(view) || !isLastWave(rollout)) return false;
+  // A failed pod keeps its predecessor.
+  if (answers.some(({ answer }) => answer.kind !== 'applied')) return false;
+  const detached = new Set(owners.flatMap((owner) => owner.detached));
+  return removed.some(({ uid, unreplaced }) => detached.has(uid) && unreplaced === undefined);
 }
 
 function explainBake(view: ActiveView, endsAt: Millis): Reason {

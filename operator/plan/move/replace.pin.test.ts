@@ -53,6 +53,20 @@ test('pods that read the live objects are replaced in waves by pods on stable, a
   assert.ok(fake.now - began < 20_000, 'no wave baked');
 });
 
+test('pin does not end while an old pod is still detached, and reads the live objects', async () => {
+  const fake = await anOldWorkload();
+  const detachedAtEnd: number[] = [];
+  const reconcile = fake.reconcile.bind(fake);
+  fake.reconcile = (...args) => {
+    const detached = fake.pods.filter((it) => it.isDetached && !it.terminating).length;
+    const result = reconcile(...args);
+    if (fake.progress?.outcome === 'Succeeded') detachedAtEnd.push(detached);
+    return result;
+  };
+  await fake.runs(100);
+  assert.deepEqual([detachedAtEnd[0], fake.with('live')], [0, 0]);
+});
+
 const METRICS_GATE = { kind: 'values', name: 'latency', dryRun: true } as Gate;
 const withPin = (fields: Partial<Pin>) => (pod: TargetPod) =>
   ({ ...pod, pin: { ...pod.pin, ...fields } }) as TargetPod;
