@@ -6,11 +6,12 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
-import type { Metadata } from '../kube/client.ts';
+import type { Labels, Metadata } from '../kube/client.ts';
 import { judgeLive } from '../model/live-verdict.ts';
 import type { LiveVerdict, Traits } from '../model/reason-traits.ts';
 import { traitsOf } from '../model/reasons.ts';
 import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
+import { hasNewChecksums } from '../workloads/checksums.ts';
 import {
   GENERATED_LABEL,
   hasOptedIn,
@@ -309,9 +310,12 @@ export function hasRefusedEdit(policy: Judged): boolean {
   return readLiveVerdict(policy) === 'refused';
 }
 
-/** The sources have refused or held content. No new pod gets it while the leader is away. */
-export function keepsLiveOut(policy: Judged): boolean {
-  return readLiveVerdict(policy) !== 'free';
+/**
+ * The sources have refused or held content. No new pod gets it while the leader is away. But the
+ * pod's `annotations` may show that a later edit has replaced the refused one.
+ */
+export function keepsLiveOut(policy: Judged, annotations?: Labels): boolean {
+  return readLiveVerdict(policy) !== 'free' && !hasNewChecksums(annotations, policy.status?.memory);
 }
 
 /** The sources have content that is neither stable nor refused: it rolls out, or it waits. */

@@ -56,7 +56,7 @@ export function withLiveVolumes(
   const { env = [], volumeMounts = [] } = found.sidecar;
   const sidecar: Container = {
     ...found.sidecar,
-    env: [...env, ...describeLiveSources(policy, templateOf(original.metadata ?? {}))],
+    env: [...env, ...describeLiveSources(policy, original)],
     volumeMounts: [...volumeMounts, ...live.map(({ mount }) => mount)],
   };
   const spec = {
@@ -68,8 +68,8 @@ export function withLiveVolumes(
 }
 
 /** Tells the sidecar whether it may start on the live sources if the operator does not answer. */
-function describeLiveSources(policy: ReloadPolicy, template: string | null) {
-  if (!keepsLiveOut(policy) && !awaitsItsWave(policy, template))
+function describeLiveSources(policy: ReloadPolicy, { metadata = {} }: PodManifest) {
+  if (!keepsLiveOut(policy, metadata.annotations) && !awaitsItsWave(policy, templateOf(metadata)))
     return [{ name: 'FLEETRELOAD_LIVE', value: 'usable' }];
   // As with a pin, a rotation must not be missed, and a revoked value must not come back.
   const { uneditedSecrets = [], revoked = [] } = policy.status?.memory ?? {};

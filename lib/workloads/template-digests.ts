@@ -10,7 +10,7 @@ import { isSpecTooLarge } from './pod-size.ts';
 import { type Container, containersIn, type PodTemplate, type Referring } from './pod-spec.ts';
 
 /** An MD5, SHA-1 or SHA-256 in hex. */
-const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;
+export const DIGEST = /^(sha256:)?([0-9a-f]{32}|[0-9a-f]{40}|[0-9a-f]{64})$/;
 
 /**
  * Digests a pod's spec without the hashes of its config: kustomize's name suffixes, and variables

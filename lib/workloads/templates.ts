@@ -8,6 +8,7 @@ import type { KubeObject, Metadata } from '../kube/client.ts';
 import type { Bound, Template as PlannedTemplate } from '../model/situation.ts';
 import { cut } from '../text/cut.ts';
 import { ARGO_REVISION_ANNOTATION } from './argo-rollouts.ts';
+import { listChecksums } from './checksums.ts';
 import { boundLabels, controllerIn, controllerUid } from './pod-marks.ts';
 import { isSpecTooLarge } from './pod-size.ts';
 import { type PodTemplate, usagesIn } from './pod-spec.ts';
@@ -45,6 +46,8 @@ export type Template = Pick<
   readonly desired?: number;
   /** The spec exceeds the limit of pod-size.ts. */
   readonly isTooLarge?: true;
+  /** The checksums of config in its annotations: see checksums.ts. */
+  readonly checksums?: readonly string[];
   /** A digest of its whole pod template. */
   readonly digest?: string;
   /** Of a ReplicaSet: the limit on its size, by which a rollout holds it to the open wave. */
@@ -121,13 +124,19 @@ export function readCreation({
 function describePods(
   template: PodTemplate | undefined,
   before: Template | undefined,
-): Pick<Template, 'labels' | 'spec' | 'usages' | 'restartedAt' | 'images' | 'inlineConfig'> {
-  const restartedAt = template?.metadata?.annotations?.['kubectl.kubernetes.io/restartedAt'];
+): Pick<
+  Template,
+  'labels' | 'spec' | 'usages' | 'restartedAt' | 'images' | 'inlineConfig' | 'checksums'
+> {
+  const annotations = template?.metadata?.annotations ?? {};
+  const checksums = listChecksums(annotations);
+  const restartedAt = annotations['kubectl.kubernetes.io/restartedAt'];
   return {
     labels: before?.labels ?? boundLabels(template?.metadata?.labels),
     spec: before?.spec ?? digestSpec(template?.spec ?? {}),
     ...digestContainers(before, template?.spec),
     usages: before?.usages ?? usagesIn(template?.spec ?? {}),
+    ...(checksums.length > 0 && { checksums }),
     ...(restartedAt !== undefined && { restartedAt: cut(restartedAt, 40) }),
   };
 }

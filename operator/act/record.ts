@@ -18,6 +18,7 @@ import { earliest } from '../../lib/model/words.ts';
 import { findFleetMistake } from '../../lib/policy/fleet-membership.ts';
 import { buildStatus, type StatusFacts } from '../../lib/policy/policy-status.ts';
 import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
+import { listRefusedChecksums } from '../../lib/workloads/checksums.ts';
 import { joinBounds } from '../../lib/workloads/namespace-limits.ts';
 import { isOtherOwner } from '../../lib/workloads/pod-owner.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
@@ -159,6 +160,7 @@ function buildMemory(
     revoked: observed.revoked,
     stableKeys: listStableKeys(observed, progress),
     templates: listKnownTemplates(observed).filter((name) => !untriedTemplates?.includes(name)),
+    refusedChecksums: progress.live === 'refused' ? findRefusedChecksums(observed, progress) : [],
     otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
     users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
     exemptions: exempted.exemptions.slice(0, EXEMPTIONS_MAX),
@@ -409,6 +411,17 @@ function listKnownTemplates({ templates, selected, situation }: Observed): reado
     for (const [name = '', pods] of Map.groupBy(selected, templateOfPod))
       if (!knownTemplates.includes(name) && !pods.some(hasPinOrSidecar)) names.delete(name);
   return names.size <= TEMPLATES_MAX ? [...names].toSorted() : [];
+}
+
+function findRefusedChecksums({ templates }: Observed, { releases }: Progress): readonly string[] {
+  const byName = new Map(templates.map((it) => [it.name, it]));
+  const workloads = [...newestTemplates(templates).values()].map((newest) => {
+    const release = releases.find(
+      ({ owner, isPassed }) => owner === newest.owner?.key && !isPassed,
+    );
+    return { newest, serving: byName.get(release?.from ?? '') };
+  });
+  return listRefusedChecksums(workloads, templates);
 }
 
 function hasPinOrSidecar({ slot, managed, sidecars }: Pod): boolean {

@@ -46,6 +46,7 @@ async function playRelease(annotations: Record<string, string>) {
     labels,
     number,
     spec: 'same',
+    checksums: [`checksum${hash}`],
     since: now,
     usages: { 'ConfigMap/web': 'C web/0' },
   });
@@ -129,7 +130,12 @@ async function playRelease(annotations: Record<string, string>) {
     i === 2 ? Object.assign({}, pod, { readySince: undefined, unreadySince: now }) : pod,
   );
   await run(120);
-  return { removed, outcome: status()?.outcome, message: status()?.message ?? '' };
+  return {
+    removed,
+    memory: status()?.memory,
+    outcome: status()?.outcome,
+    message: status()?.message ?? '',
+  };
 }
 
 test('the canary of a failed release is replaced, because its app may never read the old files', async () => {
@@ -140,4 +146,9 @@ test('the canary of a failed release is replaced, because its app may never read
 test('the canary stays if the workload says that its app watches its files', async () => {
   const { removed, message } = await playRelease({ 'fleetreload.dev/delivery': 'Watch' });
   assert.deepEqual(removed, ['web-2'], message);
+});
+
+test('the webhook learns which checksums are no sign of a later edit', async () => {
+  const { memory } = await playRelease({});
+  assert.deepEqual(memory?.refusedChecksums, ['checksuma', 'checksumb']);
 });

@@ -206,7 +206,7 @@ export function chooseStart(
   const { status, spec } = policy;
   const known = {
     progress: progressOf(status) ?? INITIAL_PROGRESS,
-    isLiveKeptOut: !hasFreeEdit && keepsLiveOut(policy),
+    isLiveKeptOut: !hasFreeEdit && keepsLiveOut(policy, metadata.annotations),
     isNeverReplaced: status?.memory?.harm !== undefined,
     hasSidecar: spec.handle.restartOn !== undefined,
     templates: status?.memory?.templates,

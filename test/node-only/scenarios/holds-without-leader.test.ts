@@ -12,6 +12,7 @@ import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import { listReasons, type Reason, traitsOf } from '../../../lib/model/reasons.ts';
 import type { Progress } from '../../../lib/model/situation.ts';
 import { buildStatus } from '../../../lib/policy/policy-status.ts';
+import { listChecksums, listRefusedChecksums } from '../../../lib/workloads/checksums.ts';
 import type { PodManifest } from '../../../lib/workloads/pod-spec.ts';
 import { createPinning } from '../../../operator/webhook/pinning.ts';
 import { aCluster, apply, askedPods, type FakeCluster } from '../fake-cluster/index.ts';
@@ -101,6 +102,32 @@ for (const [stored, expected, what] of [
     assert.equal(await askWebhook(status as ReloadPolicyStatus), expected);
   });
 
+/** The chart has a checksum of its ConfigMap, and one of a Secret. Each digit stands for a value. */
+function checksums(config: number, secret: number, commit = 0) {
+  const digest = (digit: number) => `${digit}`.repeat(64);
+  return {
+    'checksum/config': digest(config),
+    'checksum/secret': digest(secret),
+    commit: digest(commit),
+  };
+}
+
+for (const [annotations, expected, what] of [
+  [checksums(3, 1), 'the live objects', 'a fix of the ConfigMap'],
+  [checksums(2, 1, 5), 'r1', 'the refused ConfigMap and a new commit'],
+  [checksums(2, 3), 'r1', 'the refused ConfigMap and a new Secret'],
+  [checksums(0, 1), 'r1', 'an old checksum, as after a rollout undo,'],
+  [{}, 'r1', 'no checksum'],
+] as const)
+  test(`after a refused release, a template with ${what} gives a new pod ${expected}`, async () => {
+    const aTemplate = (config: number) => ({ checksums: listChecksums(checksums(config, 1)) });
+    const [older, serving, newest] = [aTemplate(0), aTemplate(1), aTemplate(2)];
+    const refusedChecksums = listRefusedChecksums([{ newest, serving }], [older, serving, newest]);
+    const status = toStatus({ ...INITIAL_PROGRESS, stable: 'r1', live: 'refused' });
+    const memory = { ...status.memory, refusedChecksums };
+    assert.equal(await askWebhook({ ...status, memory }, annotations), expected);
+  });
+
 /** r1 is stable, and the canary has r2. Then the changes happen. */
 function planCanary(...changes: readonly Change[]): Progress {
   const fake = aCluster(4);
@@ -147,10 +174,14 @@ function toStatus(progress: Progress): ReloadPolicyStatus {
 }
 
 /** What the new pod reads. */
-async function askWebhook(status: ReloadPolicyStatus): Promise<string | undefined> {
+async function askWebhook(
+  status: ReloadPolicyStatus,
+  annotations = {},
+): Promise<string | undefined> {
   const written = aPolicy({ sources: [{ configMap: { name: 'web' } }], handle: { restart: {} } });
   const pin = createPinning({ askSlot: async () => 'away', newSlot: () => 's' });
-  const pinning = await pin({ policy: { ...written, status }, pod: NEW_POD, dryRun: false });
+  const pod = { ...NEW_POD, metadata: { ...NEW_POD.metadata, annotations } };
+  const pinning = await pin({ policy: { ...written, status }, pod, dryRun: false });
   if (pinning.kind !== 'pinned') return 'the live objects';
   return pinning.pod.metadata?.annotations?.['fleetreload.dev/revision'];
 }
