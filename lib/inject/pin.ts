@@ -5,7 +5,7 @@
 
 import type { RevokedSecret } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { type Source, withoutHash } from '../../crds/source.ts';
+import { SOURCES_MAX, type Source, withoutHash } from '../../crds/source.ts';
 import { findSource, type SourceKind } from '../sources/content.ts';
 import { type Names, objectFor } from '../sources/names.ts';
 import {
@@ -18,7 +18,11 @@ import {
   stableNameFor,
   withoutDigest,
 } from '../sources/revisions.ts';
-import { LIVE_SECRET_ANNOTATION, SLOT_ANNOTATION } from '../workloads/pod-marks.ts';
+import {
+  isSidecarContainer,
+  LIVE_SECRET_ANNOTATION,
+  SLOT_ANNOTATION,
+} from '../workloads/pod-marks.ts';
 import {
   allContainers,
   type Container,
@@ -34,6 +38,8 @@ import { checkVolumeKeys, describeSource } from './eligibility.ts';
 
 /** An annotation of a pinned pod with the revision that it was made with. It is for people only. */
 export const REVISION_ANNOTATION = 'fleetreload.dev/revision';
+
+const BOOTSTRAP_SECRET = /^\/fleet\/bootstrap\/secrets\/([^/]+)$/;
 
 export type PinOptions = {
   readonly revision: string;
@@ -128,6 +134,31 @@ export function withLiveBootstrap(pod: PodManifest, { status }: ReloadPolicy): P
     const name = uneditedSecrets.find((it) => kind === 'Secret' && isStableOf(it, object));
     return name === undefined ? null : objectFor(names, { kind, name });
   });
+  return renamed ?? pod;
+}
+
+/**
+ * A restore may bring back `<source>-stable` with a password that has been replaced since. So a
+ * sidecar starts on the user's Secret, unless a policy with a stable revision maintains that copy.
+ */
+export function withoutRestoredSecrets(
+  pod: PodManifest,
+  policies: readonly ReloadPolicy[],
+): PodManifest {
+  const sources = allContainers(pod)
+    .filter(isSidecarContainer)
+    .flatMap(({ volumeMounts = [] }) => volumeMounts)
+    .flatMap(({ mountPath }) => BOOTSTRAP_SECRET.exec(mountPath)?.[1] ?? []);
+  if (sources.length === 0) return pod;
+  const maintained = new Set(
+    policies
+      .filter(({ status }) => status?.stableRevision !== undefined)
+      .flatMap(({ spec }) => spec.sources.map(({ secret }) => secret?.name)),
+  );
+  const unwatched = sources.slice(0, SOURCES_MAX).filter((name) => !maintained.has(name));
+  const renamed = withRenamedSources(pod, (kind, object) =>
+    kind === 'Secret' ? (unwatched.find((name) => isStableOf(name, object)) ?? null) : null,
+  );
   return renamed ?? pod;
 }
 

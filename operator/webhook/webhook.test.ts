@@ -266,6 +266,33 @@ for (const [template, leader, expected, why] of [
     assert.deepEqual(counts, [expected]);
   });
 
+for (const [status, expected, when] of [
+  [null, 'db', 'its policy has not been restored yet'],
+  [{}, 'db', 'its policy has lost its status'],
+  [{ stableRevision: 'r1' }, undefined, 'its policy maintains the copy'],
+] as const)
+  test(`a restored sidecar starts on ${expected ?? 'db-stable'} if ${when}`, async () => {
+    const written = aPolicy({ sources: [{ secret: { name: 'db' } }], handle: { fileWatch: {} } });
+    const volumeMounts = [{ name: 'bootstrap', mountPath: '/fleet/bootstrap/secrets/db' }];
+    const spec = {
+      ...aPod.spec,
+      initContainers: [{ name: 'fleet-reload', volumeMounts }],
+      volumes: [{ name: 'bootstrap', secret: { secretName: 'db-stable' } }],
+    };
+    const pod = { ...aPod, spec };
+    const answer = createWebhook({
+      inject: () => (status ? [{ kind: 'injected', policy: written.metadata.name, pod }] : []),
+      policiesFor: async () => (status ? [{ ...written, status }] : []),
+      pin: () => assert.fail('the policy pins no pod'),
+      onAnswer: () => {},
+      log: { info() {}, warn() {}, error: assert.fail } as never,
+      now: () => 0,
+    });
+    const { patch } = answerIn((await answer(aReview({ object: pod }))).body);
+    const path = '/spec/volumes/0/secret/secretName';
+    assert.deepEqual(patch, expected ? [{ op: 'replace', path, value: expected }] : null);
+  });
+
 for (const [leader, expected] of [
   ['away', 'db'],
   [new Set<string>(), 'db-stable'],

@@ -19,7 +19,11 @@ import {
 import { pinCronJobPod } from '../../lib/inject/cron-jobs.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
 import { hasInjectedSidecar, hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
-import { REVISION_ANNOTATION, withLiveBootstrap } from '../../lib/inject/pin.ts';
+import {
+  REVISION_ANNOTATION,
+  withLiveBootstrap,
+  withoutRestoredSecrets,
+} from '../../lib/inject/pin.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { cut } from '../../lib/text/cut.ts';
 import { escaped, firstLine } from '../../lib/text/one-line.ts';
@@ -224,11 +228,17 @@ async function reviewPod(
     it.kind === 'none' ? [] : toResult(it.policy, it, 'sidecar'),
   );
   const results = [...pinResults, ...sidecarResults];
-  if (results.length === 0) return answerWithoutPolicy(review, injections);
+  if (results.length === 0)
+    return answerWithoutPolicy(review, withoutRestoredSecrets(newPod, policies), injections);
   const admitted =
     pinning?.kind === 'pinned'
       ? pinning.pod
-      : await withRotatedSecrets(withSidecars, injections, policies, options);
+      : await withRotatedSecrets(
+          withoutRestoredSecrets(withSidecars, policies),
+          injections,
+          policies,
+          options,
+        );
   const pod = annotateRefusals(admitted, results.filter(isRefusal), policies);
   return answerWithResults(review, pod, results, pinning);
 }
@@ -280,12 +290,17 @@ async function withRotatedSecrets(
   return isAway ? affected.reduce(withLiveBootstrap, pod) : pod;
 }
 
-function answerWithoutPolicy(review: PodReview, injections: readonly Injection[]): ReviewOutcome {
+function answerWithoutPolicy(
+  review: PodReview,
+  pod: PodManifest,
+  injections: readonly Injection[],
+): ReviewOutcome {
   const messages = injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
+  const patch = pod === review.pod ? [] : patchOf(review.pod, pod);
   return {
-    answer: { status: 200, body: buildResponse(review, [], null) },
+    answer: { status: 200, body: buildResponse(review, patch, null) },
     result: 'none',
-    isUnchanged: true,
+    isUnchanged: patch.length === 0,
     fields: messages.length > 0 ? { message: messages.join('; ') } : {},
   };
 }
