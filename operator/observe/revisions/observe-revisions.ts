@@ -25,6 +25,7 @@ import { loadContents } from './contents.ts';
 import { regroup } from './derived-revisions.ts';
 import { findRevoked, findStableWithNewSecrets } from './old-secrets.ts';
 import { renewalFirst } from './renewal-first.ts';
+import { findMountedSources } from './revision-digests.ts';
 import { findSecretsAlone } from './secrets-first.ts';
 import {
   observeRequests,
@@ -48,7 +49,8 @@ export async function observeRevisions(
   failsPreflight: (stored: StoredRevisions) => boolean,
 ): Promise<StoredRevisions> {
   const stored = await loadRevisions(listed, read, context);
-  return putSecretsFirst(putRenewalFirst(stored, listed, read, context.now()), failsPreflight);
+  const renewed = putRenewalFirst(stored, listed, read, context.now());
+  return putSecretsFirst(renewed, findMountedSources(listed, context), failsPreflight);
 }
 
 async function loadRevisions(listed: Listed, read: Reading, context: ObserveContext) {
@@ -153,6 +155,7 @@ function putRenewalFirst(
 
 function putSecretsFirst(
   stored: StoredRevisions,
+  mounted: ReadonlySet<string>,
   failsPreflight: (stored: StoredRevisions) => boolean,
 ): StoredRevisions {
   const { reading, contents, progress, traits } = stored;
@@ -160,19 +163,21 @@ function putSecretsFirst(
   if (reading.kind !== 'present' || progress === null || stable === undefined) return stored;
   if (traits.isRenewal) return stored;
   const choose = (revision: RevisionContent) => ({ ...stored, reading: { ...reading, revision } });
-  const alone = findSecretsAlone({
+  const found = findSecretsAlone({
     progress,
     stable,
     live: reading.revision,
     editedAt: reading.editedAt,
+    mounted,
     failsPreflight: (revision) => failsPreflight(choose(revision)),
   });
-  if (alone === undefined || alone.sources.some((it) => isRevoked(stored.revoked, it)))
-    return stored;
+  if (found === undefined) return stored;
+  const { revision: alone } = found;
+  if (alone.sources.some((it) => isRevoked(stored.revoked, it))) return stored;
   const isNewContent = !contents.some(({ name }) => name === alone.name);
   return {
     ...choose(alone),
     contents: isNewContent ? [...contents, alone] : contents,
-    traits: { hidesEdit: 'failed' },
+    traits: found.traits,
   };
 }

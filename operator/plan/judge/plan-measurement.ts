@@ -75,7 +75,9 @@ function describeSecretChange(view: View, candidate: Revision): Pick<Measure, 's
   // Kubernetes would deliver the Secret with a new template, too. If the template's new image
   // causes the denials, we miss a bad release, which is no worse than without us.
   const isDelivered = isMounted || openReleases(view).length > 0;
-  const isAlone = changesOnlySecrets(view, candidate);
+  const { source } = view;
+  const mayLackEdit = source.kind === 'present' && source.splitsChange === true;
+  const isAlone = changesOnlySecrets(view, candidate) && !mayLackEdit;
   return { secretChange: isAlone && isDelivered ? 'Delivered' : 'Other' };
 }
 

@@ -34,7 +34,7 @@ export type ContentParts = { readonly written: string; readonly renewed: string 
 
 export type RenewalTraits = Pick<
   PresentSource,
-  'isRenewal' | 'includesRenewal' | 'hidesEdit' | 'isSpent' | 'renewsCandidate'
+  'isRenewal' | 'includesRenewal' | 'hidesEdit' | 'isSpent' | 'renewsCandidate' | 'splitsChange'
 >;
 
 /** The sources differ from stable, and a machine renews at least one of them. */

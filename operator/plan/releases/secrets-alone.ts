@@ -5,7 +5,8 @@
  * 2. A person writes P1. A1 with P1 is tried first, because P1 may be what A1 lacked.
  * 3. That is refused, too. So A0 with P1 rolls out.
  *
- * Sources that were written together stay together: the password may belong to a new user in A1.
+ * A Secret that was written together with A1 may belong to it, as the password of a new user. It
+ * goes alone only if pods mount it as a directory, because the kubelet would deliver it then.
  */
 
 import { isByPerson } from '../../../lib/model/reasons.ts';
@@ -15,10 +16,15 @@ import type { Millis, Progress, Revision } from '../../../lib/model/situation.ts
 export const APART_MS: Millis = 30_000;
 
 /** A source that differs from stable. */
-type Edit = { readonly isWrittenSecret: boolean; readonly at: Millis };
+type Edit = { readonly isWrittenSecret: boolean; readonly isMounted: boolean; readonly at: Millis };
 
-/** The changes that have only Secrets, the newest first. None if all edits are one change. */
-export function listSecretChanges<It extends Edit>(edits: readonly It[]): readonly It[][] {
+/** `splitsChange`: other sources were written together with these Secrets. */
+type SecretChange<It> = { readonly edits: readonly It[]; readonly splitsChange: boolean };
+
+/** The Secrets that may go without the other edits, the newest change first. */
+export function listSecretChanges<It extends Edit>(
+  edits: readonly It[],
+): readonly SecretChange<It>[] {
   const changes: It[][] = [];
   for (const edit of edits.toSorted((a, b) => b.at - a.at)) {
     const change = changes.at(-1);
@@ -26,7 +32,13 @@ export function listSecretChanges<It extends Edit>(edits: readonly It[]): readon
     if (change !== undefined && isPartOfIt) change.push(edit);
     else changes.push([edit]);
   }
-  return changes.length > 1 ? changes.filter((it) => it.every((it) => it.isWrittenSecret)) : [];
+  return changes
+    .map((change) => {
+      const splitsChange = change.some((it) => !it.isWrittenSecret);
+      const mounted = change.filter((it) => it.isWrittenSecret && it.isMounted);
+      return { edits: splitsChange ? mounted : change, splitsChange };
+    })
+    .filter((it) => it.edits.length > 0 && it.edits.length < edits.length);
 }
 
 /** What rolls out in place of `live`. Each of `alone` is stable with one change of Secrets. */

@@ -111,6 +111,8 @@ export class FakeCluster {
   private secretEditedAt = 0;
   /** False: a person writes Secret db, and not a machine. */
   isSecretRenewed = true;
+  /** The sources that pods mount as a directory. */
+  readonly mounted = new Set<string>();
 
   actions: Actions | null = null;
   requests: Situation['requests'] = [];
@@ -201,7 +203,7 @@ export class FakeCluster {
       freeze,
       window,
       measured,
-      digests: digestRevisions([...this.contents.values()], new Set()),
+      digests: digestRevisions([...this.contents.values()], this.mounted),
       ...observed,
       ...describeNamespacePods(observed.pods, () => [...this.pods, ...this.listNeighbours()], now),
       ...(this.revoked.length > 0 && describeRevoked(this.revoked, [...this.contents.values()])),
@@ -420,7 +422,7 @@ export class FakeCluster {
 
   /** Takes a person's Secret past a refused edit, as the operator does. */
   private readSecretsAlone(): void {
-    const { live, progress, contents, source } = this;
+    const { live, progress, contents, source, mounted } = this;
     const stable = contents.get(progress?.stable ?? '');
     if (live?.secret == null || this.isSecretRenewed || source.kind !== 'present') return;
     if (progress === null || stable === undefined) return;
@@ -429,13 +431,14 @@ export class FakeCluster {
       ['Secret/db', this.secretEditedAt],
     ]);
     const failsPreflight = () => false;
-    const alone = findSecretsAlone({ progress, stable, live, editedAt, failsPreflight });
+    const alone = findSecretsAlone({ progress, stable, live, editedAt, mounted, failsPreflight });
     if (alone === undefined) {
       if (source.hidesEdit) this.source = { kind: 'present', revision: live.name };
       return;
     }
-    contents.set(alone.name, { ...alone, text: stable.text, secret: live.secret });
-    this.source = { kind: 'present', revision: alone.name, hidesEdit: 'failed' };
+    const { revision, traits } = alone;
+    contents.set(revision.name, { ...revision, text: stable.text, secret: live.secret });
+    this.source = { kind: 'present', revision: revision.name, ...traits };
   }
 
   /** `live`: the pod has no revision, and reads the ConfigMap itself. */

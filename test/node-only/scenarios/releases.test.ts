@@ -77,6 +77,7 @@ async function createTestApp(
   if (kind === 'StatefulSet') fake.workload = { ...fake.workload, ...statefulSetFields(given) };
   if (given.has('secret') || given.has('password')) fake.secret = 'first';
   fake.isSecretRenewed = !given.has('password');
+  if (given.has('mounted')) fake.mounted.add('Secret/db');
   fake.isGenerated = given.has('label');
   if (given.has('holds-state')) fake.harm = kind === 'StatefulSet' ? kind : 'HoldsState';
   if (given.has('fits'))
