@@ -177,10 +177,13 @@ export type Autoscaler = {
   readonly scales: string | null;
   /** The resources whose usage it compares with the requests of the whole pod. */
   readonly utilisation: readonly Resource[];
+  /** When its spec was last written. */
+  readonly since?: number;
 };
 
 /** The API server gives an autoscaler without metrics one for the utilisation of CPU. */
 export function stripAutoscaler({
+  metadata,
   spec: { maxReplicas = 1, scaleTargetRef: target, metrics = [] } = {},
 }: RawAutoscaler): Autoscaler {
   const key = target && maxReplicas > 1 ? workloadId(target.kind, target.name).key : null;
@@ -189,5 +192,10 @@ export function stripAutoscaler({
       ({ resource }) => resource?.name === name && resource.target.averageUtilization !== undefined,
     ),
   );
-  return { scales: key && cut(key, 2 * MAX_NAME_LENGTH), utilisation };
+  const writes = (metadata.managedFields ?? []).filter(({ fieldsV1 = {} }) => 'f:spec' in fieldsV1);
+  const since = [metadata.creationTimestamp, ...writes.map(({ time }) => time)].reduce(
+    (latest, time) => Math.max(latest, Date.parse(time ?? '') || 0),
+    0,
+  );
+  return { scales: key && cut(key, 2 * MAX_NAME_LENGTH), utilisation, ...(since > 0 && { since }) };
 }

@@ -94,14 +94,26 @@ export function sayAutoscaling(
   return [...new Set(notes)].toSorted();
 }
 
+/** The sidecar hides load from the autoscaler, and that of a new pod would not. */
+export function isAvoidable(
+  { excess, guarantee }: SidecarShare,
+  what: Resource,
+  bounds: ContainerBounds,
+): boolean {
+  const { min = 0, ratio } = bounds[what] ?? {};
+  const isDemanded = min >= (excess[what] ?? 0) || ratio === 1;
+  return guarantee === 'kept' && !isDemanded;
+}
+
 const CONTAINER_METRIC = 'give the autoscaler a ContainerResource metric';
 
 function sayShare(
   { key }: WorkloadId,
-  { excess, guarantee }: SidecarShare,
+  share: SidecarShare,
   scaled: readonly Resource[],
   bounds: ContainerBounds,
 ): readonly string[] {
+  const { excess, guarantee } = share;
   const what = scaled.find((it) => excess[it] !== undefined);
   if (what === undefined)
     return guarantee === 'lost'
@@ -109,11 +121,8 @@ function sayShare(
           `pods of ${key} are Burstable, because a Guaranteed sidecar would hide their load from the autoscaler: to keep them Guaranteed, ${CONTAINER_METRIC}`,
         ]
       : [];
-  const { min = 0, ratio } = bounds[what] ?? {};
-  const isDemanded = min >= (excess[what] ?? 0) || ratio === 1;
-  const remedy =
-    guarantee === 'kept' && !isDemanded
-      ? 'these pods are older than the autoscaler, so restart them'
-      : `relax the namespace's LimitRange, or ${CONTAINER_METRIC}`;
+  const remedy = isAvoidable(share, what, bounds)
+    ? 'these pods are older than the autoscaler, so restart them'
+    : `relax the namespace's LimitRange, or ${CONTAINER_METRIC}`;
   return [`the sidecar's ${what} request hides load from the autoscaler of ${key}: ${remedy}`];
 }

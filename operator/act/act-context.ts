@@ -1,9 +1,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { Store } from '../../lib/kube/reflector.ts';
 import type { Expiring } from '../../lib/limits/limiters.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import type { Seen } from '../../lib/protocol/protocol.ts';
-import type { Autoscaler, LimitRange } from '../../lib/workloads/namespace-limits.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Link } from '../link/link.ts';
 import type { Fleets } from '../observe/policies/fleets.ts';
@@ -16,8 +14,6 @@ import type { ProbeLookup } from './rollout-notes.ts';
 export type ActContext = ReportContext & {
   /** Whether a person has switched us off in the namespace. */
   readonly isOff: (namespace: string) => boolean;
-  readonly limitRanges: Pick<Store<LimitRange>, 'list'>;
-  readonly autoscalers: Pick<Store<Autoscaler>, 'list'>;
   readonly podOf: (uid: string) => Pod | undefined;
   /** The connections to the sidecars. */
   readonly link: Pick<Link, 'assign' | 'withdraw' | 'check' | 'handleFault' | 'tellSeen'>;

@@ -15,7 +15,11 @@ import type { SourceReader } from '../../lib/sources/read.ts';
 import type { Revisions } from '../../lib/sources/revisions.ts';
 import type { Stables } from '../../lib/sources/stable.ts';
 import type { Refusals } from '../../lib/workloads/kube-events.ts';
-import type { DisruptionBudget } from '../../lib/workloads/namespace-limits.ts';
+import type {
+  Autoscaler,
+  DisruptionBudget,
+  LimitRange,
+} from '../../lib/workloads/namespace-limits.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Scales } from '../../lib/workloads/scales.ts';
 import type { Template } from '../../lib/workloads/templates.ts';
@@ -58,6 +62,8 @@ export type ObserveContext = {
     readonly lostAt: (name: string) => Millis | null;
   };
   readonly budgets: Pick<Store<DisruptionBudget>, 'list'>;
+  readonly limitRanges: Pick<Store<LimitRange>, 'list'>;
+  readonly autoscalers: Pick<Store<Autoscaler>, 'list'>;
   /** Finds a workload by its kind and name, such as `Deployment web`. */
   readonly workloadOf: (namespace: string, owner: WorkloadId) => Workload | undefined;
   /** How the workload's pods read their sources. */

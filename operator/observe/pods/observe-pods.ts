@@ -28,6 +28,7 @@ import type { ObserveContext } from '../observe-context.ts';
 import { findHarm, isOnlyPinned } from '../workloads/observe-deliveries.ts';
 import { newestTemplates, templateOfPod, type Workloads } from '../workloads/observe-workloads.ts';
 import { withAppReads } from './app-reads.ts';
+import { findHidingLoad } from './hidden-load.ts';
 import { withMissingKeys } from './missing-keys.ts';
 import { findPodsWithoutSidecar } from './missing-sidecars.ts';
 import type { PinnedCopies } from './pinned-copies.ts';
@@ -110,11 +111,15 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     isSystemNamespace ? () => 'OtherOwner' : harmOf,
   );
   const isPinMode = policy.spec.mode === 'Pin';
-  const renewed = isPinMode ? missing.awaitingSidecar.union(room.replaced) : room.replaced;
+  const withOwnSidecar = isSystemNamespace ? [] : pods.filter(({ uid }) => addresses.has(uid));
+  const load = findHidingLoad(withOwnSidecar, input, harmOf, context);
+  const misfits = room.replaced.union(load.replaced);
+  const renewed = isPinMode ? missing.awaitingSidecar.union(misfits) : misfits;
   const hasAnySidecar = addresses.size > 0;
   const { isAddingSidecars, situation: ofPinMode } = judgePinMode(reconcileInput, renewed, {
     isReplacing,
     hasAnySidecar,
+    isScaled: load.isScaled,
   });
   const replacesForContent = restart !== undefined || isReplacing;
   const usesReplacement = isObserving || isLeaving || replacesForContent || isAddingSidecars;
@@ -286,20 +291,21 @@ function hasFailedCanary(
 }
 
 /**
- * Applies `mode: Pin`, and makes room for a large edit in the same way. `isAddingSidecars`: the
- * `renewed` pods are replaced now, so that their successors get a sidecar that fits.
+ * Applies `mode: Pin`, and fits the sidecars to a large edit or an autoscaler in the same way.
+ * `isAddingSidecars`: the `renewed` pods are replaced now, so that their successors' sidecars fit.
  */
 function judgePinMode(
   { policy: { spec }, progress, largeEdit }: ReconcileInput,
   renewed: ReadonlySet<Uid>,
-  pods: { readonly isReplacing: boolean; readonly hasAnySidecar: boolean },
+  pods: Readonly<Record<'isReplacing' | 'hasAnySidecar' | 'isScaled', boolean>>,
 ) {
   const isPinMode = spec.mode === 'Pin';
   const usesPins = spec.handle.restart !== undefined;
   const wantsSidecars = renewed.size > 0;
   const isAddingSidecars =
     !usesPins && addsSidecarsNow({ ...pods, progress, isWanted: wantsSidecars });
-  const isPinning = usesPins ? isPinMode : isAddingSidecars && (isPinMode || largeEdit !== null);
+  const isWanted = isPinMode || largeEdit !== null || pods.isScaled;
+  const isPinning = usesPins ? isPinMode : isAddingSidecars && isWanted;
   return {
     isAddingSidecars,
     situation: { ...(isPinning && { isPinning }), ...(wantsSidecars && { wantsSidecars }) },

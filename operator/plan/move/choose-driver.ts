@@ -1,9 +1,10 @@
 /**
  * Chooses between reloading and replacing, for an app that can reload. operator/observe/ calls this
- * before the plan is made. Such an app's pods are replaced in three cases:
+ * before the plan is made. Such an app's pods are replaced in four cases:
  * - `handle.restartOn` lists a "startup key", such as the app's port, and that key is edited.
  * - `mode: Pin` asks to give the sidecar to pods that are older than the policy.
  * - An edit has more keys than the volumes of the pods' sidecars can take.
+ * - The requests of the sidecars hide load from an autoscaler that is newer than the pods.
  */
 
 import type { Progress, Revision } from '../../../lib/model/situation.ts';

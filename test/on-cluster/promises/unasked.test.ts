@@ -50,9 +50,8 @@ suite('with the defaults', { concurrency: true }, () => {
         metadata: { name: 'web' },
         spec: { scaleTargetRef: { apiVersion: 'apps/v1', ...target }, maxReplicas: 3 },
       });
-      await says(/older than the autoscaler/);
-      await shop.run('delete', 'pods', '--all');
       await says(/pods of Deployment web are Burstable/);
+      await shop.wait('the old pod has gone', () => shop.pods().length === 1);
       assert.deepEqual([sidecar()?.requests?.['cpu'], sidecar()?.limits?.['cpu']], ['5m', '200m']);
     },
   );
