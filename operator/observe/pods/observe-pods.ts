@@ -91,10 +91,16 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const findSidecar = sidecarOf(policy);
   const isOurs = ownedBy(policy);
   const isLeaving = isLeavingNow(reconcileInput, pods, context);
-  const { isReplacing, isReplacingNext } = judgeRestartOn(reconcileInput, pods, runningOf);
   const isObserving = policy.spec.mode === 'Observe';
 
   const input = buildPodInput(reconcileInput, context);
+  const hasOldPins = needsReplacedPins(policy, pods, input, addresses.size > 0);
+  const { isReplacing, isReplacingNext } = judgeRestartOn(
+    reconcileInput,
+    pods,
+    runningOf,
+    hasOldPins,
+  );
   const namedContainer = targetContainer(policy.spec.handle);
   const confirmsEarly = commandOf(policy.spec.handle) !== null && !policy.spec.handle.verify;
   const confirms = confirmsEdits(policy.spec.handle);
@@ -103,16 +109,11 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const missing = findPodsWithoutSidecar(policy, isSystemNamespace ? [] : pods, input, harmOf);
   // An edit of a startup key gets new pods anyway.
   const largeEdit = isReplacingNext ? null : reconcileInput.largeEdit;
-  const room = makeRoom(
-    largeEdit,
-    policy,
-    pods,
-    input,
-    isSystemNamespace ? () => 'OtherOwner' : harmOf,
-  );
+  const harmOfRestart = isSystemNamespace ? (): Harm => 'OtherOwner' : harmOf;
+  const room = makeRoom(largeEdit, policy, pods, input, harmOfRestart);
   const isPinMode = policy.spec.mode === 'Pin';
-  const withOwnSidecar = isSystemNamespace ? [] : pods.filter(({ uid }) => addresses.has(uid));
-  const load = findHidingLoad(withOwnSidecar, input, harmOf, context);
+  const withOwnSidecar = pods.filter(({ uid }) => addresses.has(uid));
+  const load = findHidingLoad(withOwnSidecar, input, harmOfRestart, context);
   const misfits = room.replaced.union(load.replaced);
   const renewed = isPinMode ? missing.awaitingSidecar.union(misfits) : misfits;
   const hasAnySidecar = addresses.size > 0;
@@ -132,7 +133,8 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     if (isObserving) return { ...restartingPod(pod, input), managed: true };
     if (usesReplacement && isSystemNamespace) return systemPod(pod, input);
     if (isLeaving) return leavingPod(pod, isOurs(pod), withLeavingHarm(policy, pod, input, harmOf));
-    if (hasOldPin(policy, pod)) return restartingPod(pod, input);
+    if (hasOldPin(policy, pod))
+      return { ...restartingPod(pod, input), ...(!usesReplacement && { managed: false }) };
     const address = addresses.get(pod.uid);
     const hasSidecar = address !== undefined;
     const reloaded = () => ({
@@ -246,6 +248,7 @@ function judgeRestartOn(
   reconcileInput: ReconcileInput,
   pods: readonly Pod[],
   runningOf: (pod: Pod) => Revision | undefined,
+  hasOldPins: boolean,
 ) {
   const { policy, progress, workloads, reading, contents } = reconcileInput;
   if (hasFailedCanary(reconcileInput, pods, runningOf))
@@ -259,7 +262,6 @@ function judgeRestartOn(
     selected: workloads.selected,
   };
   const running = [...new Set(pods.map(runningOf))].filter((it) => it !== undefined);
-  const hasOldPins = pods.some((pod) => hasOldPin(policy, pod));
   const isReplacing = isReplacedNow(restartOn, { ...input, running, hasOldPins });
   if (isReplacing || reading.kind !== 'present') return { isReplacing, isReplacingNext: false };
 
@@ -315,6 +317,19 @@ function judgePinMode(
 /** The policy reloads its pods by now, but this pod is pinned and has no sidecar. */
 function hasOldPin(policy: ReloadPolicy, pod: Pod): boolean {
   return isGenerated(policy) && policy.spec.handle.restartOn !== undefined && isOnlyPinned(pod);
+}
+
+/** A pinned pod that only a person may replace must not keep edits from pods with a sidecar. */
+function needsReplacedPins(
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+  input: PodInput,
+  hasAnySidecar: boolean,
+): boolean {
+  const maySkip = input.harm != null && hasAnySidecar;
+  return pods
+    .filter((pod) => hasOldPin(policy, pod))
+    .some((pod) => !maySkip || restartingPod(pod, input).pin.blocked === null);
 }
 
 /** The pod should reload, but has neither a sidecar nor a pin. So it reads the sources directly. */

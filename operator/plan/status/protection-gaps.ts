@@ -258,8 +258,10 @@ function findEmptySelector(
 }
 
 function findUnmanagedPods(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
-  // The gap `SidecarMissing` reports the pods with `readsLive`.
-  const leftOut = pods.filter(({ managed, readsLive }) => !managed && !readsLive);
+  // The gaps `SidecarMissing` and `PinLeftOver` report the others.
+  const leftOut = pods.filter(
+    ({ uid, managed, readsLive }) => !managed && !readsLive && !input.leftoverPins?.has(uid),
+  );
   const byRemedy = Map.groupBy(
     leftOut.filter(({ uid }) => isOlderThanPolicy(uid, input)),
     (pod) => sayHowToAddSidecar(pod, input),
