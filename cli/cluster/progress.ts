@@ -6,7 +6,7 @@
 
 import { CHANGE } from '../../crds/names.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { sourcesOf } from '../../crds/source.ts';
+import { parseSourceKey, sourcesOf } from '../../crds/source.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 import type { KubeObject } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
@@ -36,6 +36,10 @@ export type Progress =
       /** The differences from stable with which the last rollout passed. */
       readonly findings?: readonly string[];
       readonly hasMoreErrors?: true;
+      /** Running pods lack an edit of a Live source, which they read only as they start. */
+      readonly lacksStartupEdit?: true;
+      /** The workloads are scaled to zero, so no pod has tried the edit. */
+      readonly isUntried?: true;
     }
   /**
    * - unseen: the operator has not seen the latest sources or spec, so the status is out of date.
@@ -99,12 +103,17 @@ function judgeGoal(
   goal: Goal,
   { isReady, hasGap }: { readonly isReady: boolean; readonly hasGap: boolean },
 ): Progress {
-  const { message = '' } = policy.status ?? {};
+  const { message = '', memory, pods } = policy.status ?? {};
   // The policy is Ready although its pods get the edit only when they restart.
   if (hasReason(policy, 'AwaitingNextStart'))
     return { kind: goal === 'succeeded' && isReady ? 'deferred' : 'waits', message };
 
-  const warnings = { unproved: describeUnproved(policy), ...readFindings(policy) };
+  const warnings = {
+    unproved: describeUnproved(policy),
+    ...readFindings(policy),
+    ...(memory?.lacksStartupEdit && { lacksStartupEdit: true as const }),
+    ...(pods?.total === 0 && { isUntried: true as const }),
+  };
   if (isReady) return { kind: 'succeeded', message, ...warnings };
   const isDelivered = goal === 'delivered' && !hasGap && onlyLastBakeIsLeft(policy);
   return isDelivered ? { kind: 'delivered', message, ...warnings } : { kind: 'waits', message };
@@ -152,6 +161,7 @@ function findUnseen(
   const seen = new Map(
     observedSources.map(({ kind, name, resourceVersion }) => [`${kind}/${name}`, resourceVersion]),
   );
+  for (const { source, version } of status.memory?.startupSources ?? []) seen.set(source, version);
   const unseen = [...versions].flatMap(([source, version]) =>
     seen.get(source) === version ? [] : source.replace('/', ' '),
   );
@@ -172,8 +182,11 @@ export async function readSourceVersions(
           // The operator does not read these.
           .filter((source) => !findSource(live, source))
       : (status?.observedSources ?? []);
+  const readAtStartup = (status?.memory?.startupSources ?? []).map((it) =>
+    parseSourceKey(it.source),
+  );
   const found = await Promise.all(
-    sources.map(async ({ kind, name }) => {
+    [...sources, ...readAtStartup].map(async ({ kind, name }) => {
       const object = await kube
         .get<KubeObject>(sourcePath(kind, namespace, name), { metadataOnly: true })
         .catch(nullIfApiRefused);

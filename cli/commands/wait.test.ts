@@ -217,6 +217,34 @@ for (const [policy, when] of [
     assert.match(outcome.stderr.join(), /has not read the new main\.conf/);
   });
 
+const DB = { source: 'Secret/db', version: '2', writtenAt: 0, keys: 'all', values: [] };
+
+for (const [version, flags, exitCode, expected] of [
+  ['2', [], 3, /web has pods that do not run the edit/],
+  ['2', ['--allow-unconfirmed'], 0, /web has pods that do not run the edit/],
+  ['3', ['--timeout=0s'], 6, /has not seen the last edit of Secret db/],
+] as const)
+  test(`wait ends with ${exitCode} after an edit of a Live source that pods read at startup`, async () => {
+    const generated = generatedWith('Watch', 'ProgramWatches');
+    const memory = { startupSources: [DB], lacksStartupEdit: true };
+    const policy = { ...generated, status: { ...generated.status, memory } };
+    const get = async (path: string) => {
+      if (path.endsWith('/secrets/db')) return { metadata: { resourceVersion: version } };
+      return path.includes('/reloadpolicies/') ? policy : null;
+    };
+    const outcome = await waitWithClient({ get }, 'web', ...flags);
+    assert.equal(outcome?.exitCode, exitCode);
+    assert.match(outcome.stdout + outcome.stderr.join(), expected);
+  });
+
+test('wait succeeds at zero replicas, and does not call the workload up to date', async () => {
+  const policy = { ...DONE, status: { ...DONE.status, pods: { ...counts, total: 0 } } };
+  const get = async (path: string) => (path.includes('/reloadpolicies/') ? policy : null);
+  const outcome = await waitWithClient({ get }, 'web');
+  assert.equal(outcome?.exitCode, 0);
+  assert.match(outcome.stdout, /^web has no pods, so nothing has tried the edit: /);
+});
+
 function passedWith(finding: 'MoreErrors' | 'HigherLatency', policy = DONE, kind = 'ConfigMap') {
   const waves = [{ upTo: '1', pods: 1, openTime: '2026-11-02T10:42:00Z', finding }];
   const observedSources = [{ kind, name: 'web', resourceVersion: '1' }];
@@ -252,7 +280,7 @@ async function waitWithClient(calls: object, ...args: string[]): Promise<Outcome
   await createProgram({
     open: async () => ({ kube, namespace: 'shop' }),
     end: (outcome) => void outcomes.push(outcome),
-  }).parseAsync(['wait', ...args, '--timeout=30s'], { from: 'user' });
+  }).parseAsync(['wait', '--timeout=30s', ...args], { from: 'user' });
   return outcomes[0];
 }
 

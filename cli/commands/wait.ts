@@ -73,7 +73,7 @@ export const wait = multiClusterCommand<Options>(
       timeoutOption('how long to wait at most', '10m'),
     ],
     exitCodes:
-      '0 all pods run the edit; 1 the edit failed, here or earlier in its fleet, or was undone, or pods fail, or the verdict could not be read, as after a connection or login error; 2 the command line is wrong; 3 all pods have the new files, but nothing confirmed that the apps loaded them (set handle.verify, or use --allow-unconfirmed; a gate does not count), or running pods get the edit only when they are replaced; 4 a later edit has replaced this one; 5 the pods are not protected, so nothing has judged the edit on them; 6 --timeout has passed (this does not stop the rollout); 7 all pods have the edit, but it passed with more errors than on stable (nothing was rolled back; use --allow-more-errors if you expect them).',
+      '0 all pods run the edit, or the workload is scaled to zero and nothing has tried the edit; 1 the edit failed, here or earlier in its fleet, or was undone, or pods fail, or the verdict could not be read, as after a connection or login error; 2 the command line is wrong; 3 all pods have the new files, but nothing confirmed that the apps loaded them (set handle.verify, or use --allow-unconfirmed; a gate does not count), or running pods get the edit only when they restart; 4 a later edit has replaced this one; 5 the pods are not protected, so nothing has judged the edit on them; 6 --timeout has passed (this does not stop the rollout); 7 all pods have the edit, but it passed with more errors than on stable (nothing was rolled back; use --allow-more-errors if you expect them).',
   },
   (call) => waitInCluster(call, new AbortController(), createProgressView(call.progressScreen)),
   (call) => {
@@ -314,15 +314,25 @@ function hasKnownReloads(policy: ReloadPolicy | null): boolean {
   );
 }
 
-/** All pods have the edit. The exit code says what still speaks against it. */
+type Success = Extract<Progress, { kind: Goal }>;
+
+function sayState({ kind, unproved, lacksStartupEdit, isUntried }: Success): string {
+  if (kind === 'undone') return 'is back';
+  if (lacksStartupEdit) return 'has pods that do not run the edit';
+  // `kubectl rollout status` succeeds, too. An autoscaler may have stopped an idle app.
+  if (isUntried) return 'has no pods, so nothing has tried the edit';
+  return unproved === null ? 'is up to date' : 'has up-to-date files';
+}
+
+/** The rollout has passed. The exit code says what still speaks against the edit. */
 function toSuccess(
   name: string,
   policy: ReloadPolicy | null,
-  { kind, message, unproved, findings = [], hasMoreErrors }: Extract<Progress, { kind: Goal }>,
+  progress: Success,
   { allowUnconfirmed, allowMoreErrors }: Options,
 ): Outcome {
-  const loaded = unproved === null ? 'is up to date' : 'has up-to-date files';
-  const state = kind === 'undone' ? 'is back' : loaded;
+  const { kind, message, unproved, findings = [], hasMoreErrors, lacksStartupEdit } = progress;
+  const state = sayState(progress);
   const failsForErrors = hasMoreErrors && !allowMoreErrors;
   // A finding is of little use without the gate's figures.
   const figures = findings.length > 0 && policy !== null ? explain(policy).details : [];
@@ -333,8 +343,8 @@ function toSuccess(
     ...warnings.map((warning) => `${name}: ${warning}`),
   );
   if (failsForErrors) return { ...outcome, exitCode: MORE_ERRORS };
-  const isAccepted = unproved === null || allowUnconfirmed || hasKnownReloads(policy);
-  return isAccepted ? outcome : { ...outcome, exitCode: UNVERIFIED };
+  const isLoaded = !lacksStartupEdit && (unproved === null || hasKnownReloads(policy));
+  return isLoaded || allowUnconfirmed ? outcome : { ...outcome, exitCode: UNVERIFIED };
 }
 
 /** A wrong password looks like a revocation, so only the user can tell which of the two it was. */

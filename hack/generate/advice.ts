@@ -254,6 +254,8 @@ export const ADVICE_ON_PODS: Readonly<
     'Correct the annotation or field that the message names. No serving pod is replaced while an annotation is invalid. A live source that a binding class forbids rolls out in waves.',
   SidecarMissing:
     'The kubelet delivers edits to these pods. Restart them when it is safe, so that they get the sidecar.',
+  StartedBeforeEdit:
+    'The source is `Live`, and the pods read it in variables or by `subPath`. Nothing has tried the edit on the named pods. Restart them one by one, or add the annotation `fleetreload.dev/delivery=Restart`.',
   Delivered:
     'The pods have the new files. If the app does not reread them, restart it when that is safe.',
   Unread:

@@ -35,6 +35,7 @@ const PUBLIC_REASON_OF_FINDING = {
   SidecarMissing: 'SidecarMissing',
   WebhookBlocked: 'WebhookBlocked',
   WebhookDown: 'Blocked',
+  StartedBeforeEdit: 'AwaitingNextStart',
   Delivered: 'AwaitingNextStart',
   Unread: 'AwaitingNextStart',
 } satisfies Record<string, PublicReason>;

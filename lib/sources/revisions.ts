@@ -25,6 +25,7 @@ import {
   type SourceContent,
   type SourceKind,
 } from './content.ts';
+import { latestEdit, listDataWrites } from './source-cache.ts';
 import {
   kinds,
   labelsFromCopy,
@@ -223,6 +224,24 @@ export function createRevisions(
     digestLive: async (namespace: string, { kind, name }: Named): Promise<string | null> => {
       const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
       return object && digestOf(kinds[kind].filesOf(object), digestKeys(namespace, kind));
+    },
+    /** Digests some keys of the object. A missing object has no keys, and an empty `version`. */
+    digestKeysRead: async (
+      namespace: string,
+      { kind, name }: Named,
+      isRead: (key: string) => boolean,
+    ) => {
+      const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
+      const files = object === null ? [] : kinds[kind].filesOf(object);
+      const lastEdit = object && latestEdit(listDataWrites(object));
+      return {
+        version: object?.metadata.resourceVersion ?? '',
+        digest: digestOf(
+          files.filter(({ key }) => isRead(key)),
+          digestKeys(namespace, kind),
+        ),
+        writtenAt: Date.parse(lastEdit?.time ?? '') || 0,
+      };
     },
     /**
      * Returns a reference such as `ConfigMap/web-0123456789abcdef` with our own digest of the

@@ -32,7 +32,7 @@ import { listUneditedSecrets } from '../observe/revisions/unedited-secrets.ts';
 import { newestTemplates, templateOfPod } from '../observe/workloads/observe-workloads.ts';
 import { doRenewalsNeedApproval } from '../plan/releases/index.ts';
 import { liveRevision } from '../plan/state/index.ts';
-import { judgeStatus, type StatusInput, whyAllLive } from '../plan/status/index.ts';
+import { judgeStatus, type StatusInput, sayStartupEdit, whyAllLive } from '../plan/status/index.ts';
 import type { ActContext } from './act-context.ts';
 import { acceptsUndo } from './advised-requests.ts';
 import { findHandleFaults } from './check-handles.ts';
@@ -157,6 +157,8 @@ function buildMemory(
     restless: observed.restless.toSorted(),
     renewed: renewedSources(observed, progress),
     uneditedSecrets: listUneditedSecrets(observed, progress),
+    startupSources: observed.startupSources ?? [],
+    ...(sayStartupEdit(input) !== null && { lacksStartupEdit: true }),
     revoked: observed.revoked,
     stableKeys: listStableKeys(observed, progress),
     templates: listKnownTemplates(observed).filter((name) => !untriedTemplates?.includes(name)),
@@ -289,6 +291,7 @@ function collectStatusInput(observed: Observed, context: ActContext): StatusInpu
     awaitingSidecar: observed.awaitingSidecar,
     unsafeToRestart: observed.unsafeToRestart,
     leftoverPins: observed.leftoverPins,
+    startupSources: observed.startupSources,
     pinCommand: `kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`,
     whyLeftOut: (pod) => whyLeftOut(pod, observed),
     missingTarget: findMissingTarget(observed, context),

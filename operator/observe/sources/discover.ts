@@ -85,6 +85,7 @@ export function createDiscovery(
   const secretWrites = createExpiring<number>(CACHE.max, now);
 
   return {
+    versionOf,
     sourcesFor: async (
       policy: ReloadPolicy,
       { pods, newPodReferences, workloadUids, names, templates, isDelivered }: DiscoveryInput,

@@ -28,6 +28,7 @@ import { isCutOff, startedPods } from '../pods/index.ts';
 import { causeOf, liveRevision } from '../state/index.ts';
 import { GAP_EFFECTS, type Gap, type StatusInput } from './protection-gaps.ts';
 import type { Health } from './reported-health.ts';
+import { sayStartupEdit } from './startup-edits.ts';
 
 /** A phase, with the reason and the message of its conditions. */
 export type Summary = Pick<PublicStatus, 'phase' | 'findings' | 'message'> & {
@@ -69,11 +70,21 @@ export function checkServing(summary: Summary, facts: StatusFacts): Summary {
   const { pods, workloads } = situation;
   const vitals = [...input.vitals, ...input.departing];
   if (summary.phase !== 'Healthy' || codeOf(progress.reasons) === 'Left') return summary;
-  if (vitals.some(({ readySince }) => readySince !== undefined)) return summary;
+  if (vitals.some(({ readySince }) => readySince !== undefined))
+    return withStartupEdit(summary, input);
   const wantsPods = pods.length > 0 || workloads.some(({ wanted }) => wanted > 0);
   if (!wantsPods) return summary;
   const unserved = withFinding(summary, { reason: 'NoPodServing', text: 'no pod is Ready' });
   return { ...unserved, phase: 'Progressing' };
+}
+
+/** The phase stays Healthy, as for any edit that waits for the next pod. A gap stays first. */
+function withStartupEdit(summary: Summary, input: StatusInput): Summary {
+  const finding = sayStartupEdit(input);
+  if (finding === null) return summary;
+  const { findings, message } = summary;
+  if (findings.length === 0) return withFinding(summary, finding);
+  return { ...summary, findings: [...findings, finding], message: `${message}; ${finding.text}` };
 }
 
 /** Puts the finding before all that the summary says. */
@@ -131,9 +142,10 @@ function checkNextStart({ progress: { reasons }, gaps }: StatusFacts): Summary |
  * that crashed on an earlier revision is awaited until it has tried its present one.
  */
 function checkNewPods(facts: StatusFacts): Summary | null {
-  const { progress, health } = facts;
+  const { progress, health, input } = facts;
   if (!claimsAllIsWell(progress)) return null;
-  const isAfterEdit = hasChangeSucceeded(progress);
+  const hasLiveEdit = input.startupSources?.some(({ values }) => values.length > 1);
+  const isAfterEdit = hasChangeSucceeded(progress) || hasLiveEdit;
   const crashing = isAfterEdit ? failuresAtRest(facts, health.crashingAtStart) : [];
   return fromFindings('Progressing', [...crashing, ...sayRestarting(facts)]);
 }

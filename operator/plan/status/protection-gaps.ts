@@ -15,7 +15,7 @@ import {
 import { sayNames } from '../../../lib/model/first-names.ts';
 import type { Finding } from '../../../lib/model/public-status.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
-import type { Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import type { Millis, Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { byName, followsLiveSources } from '../pods/index.ts';
 import type { PodVitals } from './reported-health.ts';
 
@@ -47,6 +47,12 @@ export const GAP_EFFECTS = {
 } as const;
 export type Gap = Finding & { readonly reason: keyof typeof GAP_EFFECTS };
 
+/** `values` has a digest for each of the source's last contents, oldest first. */
+export type StartupValues = {
+  readonly source: string;
+  readonly values: readonly { readonly digest: string; readonly since: Millis }[];
+};
+
 /** Observations that only the status needs. No step of a rollout reads them. */
 export type StatusInput = {
   /** One for each pod of the situation. */
@@ -67,6 +73,8 @@ export type StatusInput = {
   readonly unsafeToRestart?: ReadonlyMap<Uid, Harm>;
   /** The pods that only a person may replace, and whose pins keep edits from them. */
   readonly leftoverPins?: ReadonlySet<Uid> | undefined;
+  /** The Live sources that pods read only as they start. */
+  readonly startupSources?: readonly StartupValues[] | undefined;
   /** The command that protects this policy's existing pods. */
   readonly pinCommand: string;
   /** Whether `kubectl reload undo` would be accepted. Only asked while pods are failing. */

@@ -29,6 +29,13 @@ const { awaitingTurn } = createConcernedPolicies(() => ({
   ],
 }));
 
+test('an edit of a Live source wakes the policies whose pods read it at startup', () => {
+  const memory = { startupSources: [{ source: 'Secret/db' }] };
+  const entries = [anEntry('web', { memory }), anEntry('other', {})];
+  const { reading } = createConcernedPolicies(() => ({ list: () => entries }));
+  assert.deepEqual(reading('Secret', 'shop/db'), ['shop/web']);
+});
+
 function wokenBy(from: object, to: object) {
   const [before, object] = [anEntry('first', from), anEntry('first', to)];
   return awaitingTurn({ kind: 'changed', key: 'shop/first', before, object });

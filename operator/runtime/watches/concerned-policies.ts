@@ -89,7 +89,13 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
       if (kind === 'ConfigMap' && objectName === CA_CONFIG_MAP)
         return matching(namespace, (it) => !alwaysReplacesPods(it)).slice(0, 1);
       const usesObject = createUsageTest(kind, objectName);
-      return matching(namespace, (it) => usesObject(it) || awaitsObject(it, kind, objectName));
+      const source = keyOfSource({ kind, name: objectName });
+      const startsOnObject = ({ status }: ReloadPolicy) =>
+        status?.memory?.startupSources?.some((it) => it.source === source) === true;
+      return matching(
+        namespace,
+        (it) => usesObject(it) || startsOnObject(it) || awaitsObject(it, kind, objectName),
+      );
     },
   };
 }

@@ -59,6 +59,7 @@ export function contextOf(
       stateOf: async () => 'config',
       sourcesFor: async () => [],
       secretWrittenAt: async () => 0,
+      versionOf: () => null,
     },
     slots: createSlots({ now: context.wall }),
     namespace: SYSTEM,

@@ -1,0 +1,76 @@
+/**
+ * Follows the Live sources that pods read only as they start, in variables or by subPath. Running
+ * pods do not get their edits, and plan/status/startup-edits.ts reports that.
+ */
+
+import type { StartupSource } from '../../../crds/memory.ts';
+import { parseSourceKey, SOURCES_MAX } from '../../../crds/source.ts';
+import { sourceFor } from '../../../lib/sources/names.ts';
+import { shortHash } from '../../../lib/workloads/pod-marks.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import type { ObserveContext } from '../observe-context.ts';
+import { isTargetPod } from '../pods/selected-pods.ts';
+import { createKeyTest } from '../pods/startup-keys.ts';
+import type { Listed } from './observe-sources.ts';
+
+/** A revert to one of so many earlier values is recognized. */
+const MAX_VALUES = 4;
+
+type Context = Pick<ObserveContext, 'discovery' | 'revisions' | 'now'>;
+
+/** An object is read only if it has been written, or if the pods read other keys than before. */
+export async function observeStartupSources(
+  { policy, workloads, names }: Listed,
+  context: Context,
+): Promise<readonly StartupSource[]> {
+  const live = (workloads.deliveries?.sources ?? []).filter(
+    ({ delivery, reason }) => delivery === 'Live' && reason !== 'NotConfig' && reason !== 'Unseen',
+  );
+  const pods = live.length === 0 ? [] : workloads.selected.filter(isTargetPod);
+  const found: StartupSource[] = [];
+  for (const { source } of live.slice(0, SOURCES_MAX)) {
+    const before = policy.status?.memory?.startupSources?.find((it) => it.source === source);
+    const readers = pods.filter(({ startsOn }) => startsOn?.includes(source));
+    if (readers.length === 0) continue;
+    const keys = describeKeys(readers, sourceFor(names, source));
+    const present = await readAgain(policy.metadata.namespace, source, keys, before, context).catch(
+      // A read error is never a change, and must not hold the other sources.
+      () => before,
+    );
+    if (present !== undefined) found.push(present);
+  }
+  return found;
+}
+
+function describeKeys(readers: readonly Pod[], source: string) {
+  if (readers.some(({ keysRead }) => keysRead === undefined))
+    return { print: 'all', isRead: () => true };
+  // The pods of a workload share one list.
+  const lists = [...new Set(readers.map(({ keysRead = [] }) => keysRead))];
+  const own = [...new Set(lists.flat())].filter((it) => it.startsWith(`${source}/`)).toSorted();
+  return { print: shortHash(own.join(), 8), isRead: createKeyTest([own])(parseSourceKey(source)) };
+}
+
+async function readAgain(
+  namespace: string,
+  source: string,
+  { print: keys, isRead }: ReturnType<typeof describeKeys>,
+  before: StartupSource | undefined,
+  { discovery, revisions, now }: Context,
+): Promise<StartupSource> {
+  const object = parseSourceKey(source);
+  const watched = discovery.versionOf(object.kind, namespace, object.name) ?? '';
+  if (before?.version === watched && before.keys === keys) return before;
+  const { version, digest, writtenAt } = await revisions.digestKeysRead(namespace, object, isRead);
+  const read = { source, version, keys, writtenAt };
+  if (before === undefined) return { ...read, values: [{ digest, since: 0 }] };
+
+  const last = before.values.at(-1) ?? { digest, since: 0 };
+  // Running pods keep their values while the object is missing.
+  if (digest === last.digest || version === '') return { ...read, values: before.values };
+  const hasOnlyOtherKeys = version === before.version;
+  if (hasOnlyOtherKeys) return { ...read, values: before.values.with(-1, { ...last, digest }) };
+  // The removal of a key may leave no time in the object.
+  const since = writtenAt > before.writtenAt ? writtenAt : now();
+  return { ...read, values: [...before.values, { digest, since }].slice(-MAX_VALUES) };
+}

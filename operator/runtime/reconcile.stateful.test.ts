@@ -1,0 +1,97 @@
+/** Runs whole reconciles of a StatefulSet that mounts the ConfigMap `web`, under the label. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { pinnedName } from '../../lib/sources/revisions.ts';
+import { GENERATED_LABEL } from '../../lib/workloads/pod-marks.ts';
+import { r1, r2 } from './testing/a-leader.ts';
+import { createSidecarApp } from './testing/a-sidecar-app.ts';
+
+const labels = { [GENERATED_LABEL]: 'web' };
+const container = { name: 'app', volumeMounts: [{ name: 'web', mountPath: '/etc/app' }] };
+const volumes = [{ name: 'web', configMap: { name: 'web' } }];
+
+test('a pod with a leftover pin keeps no edit from the pods with a sidecar', async () => {
+  const refersTo = [`ConfigMap/${pinnedName('web', r1.sources[0]?.digest)}`];
+  const app = createSidecarApp('StatefulSet', r2, {
+    labels,
+    spec: { containers: [container], volumes },
+    policyFields: { handle: { fileWatch: {}, restartOn: { variables: true } } },
+    podFields: (number) => (number === 1 ? { managed: false, slot: 's', refersTo } : {}),
+  });
+  await app.run(300);
+  const { stableRevision, phase, message = '' } = app.status() ?? {};
+  assert.deepEqual([app.seen.reloads, app.seen.created], [2, 3], message);
+  assert.deepEqual([stableRevision, phase], [r2.name, 'Paused']);
+  assert.match(message, /no edit reaches pods that are still pinned \(web-1\)/);
+  assert.doesNotMatch(message, /not protected/);
+});
+
+/** The pods also take the key `password` of the Secret `db` as a variable. */
+async function createWithPassword() {
+  const env = [{ name: 'PASSWORD', valueFrom: { secretKeyRef: { name: 'db', key: 'password' } } }];
+  const app = createSidecarApp('StatefulSet', r1, {
+    labels,
+    spec: { containers: [{ ...container, env }], volumes },
+    policyFields: { handle: { fileWatch: {} } },
+    podFields: () => ({ startsOn: ['Secret/db'], keysRead: ['Secret/db/password'] }),
+  });
+  let secret = { version: 1, writtenAt: 0, data: { password: 'first', other: 'a' } };
+  Object.assign(app.context.discovery, { versionOf: () => `${secret.version}` });
+  Object.assign(app.context.revisions, {
+    digestKeysRead: async (_: string, __: object, isRead: (key: string) => boolean) => ({
+      version: `${secret.version}`,
+      writtenAt: secret.writtenAt,
+      digest: JSON.stringify(Object.entries(secret.data).filter(([key]) => isRead(key))),
+    }),
+  });
+  await app.run(10);
+  return {
+    ...app,
+    write: async (data: object) => {
+      const version = secret.version + 1;
+      secret = { version, writtenAt: app.now(), data: { ...secret.data, ...data } };
+      await app.run(10);
+    },
+    summarize: () => [app.status()?.phase, app.status()?.memory?.lacksStartupEdit === true],
+  };
+}
+
+test('the status names the pods that lack an edit of a variable, until they restart', async () => {
+  const app = await createWithPassword();
+  await app.write({ password: 'second' });
+  assert.deepEqual(app.summarize(), ['Healthy', true]);
+  assert.match(app.status()?.message ?? '', /3 of 3 pods have not loaded .* Secret db/);
+
+  app.deletePods();
+  await app.run(10);
+  assert.deepEqual(app.summarize(), ['Healthy', false]);
+});
+
+test('no pod lacks an edit of a key that it does not read, or one that was reverted', async () => {
+  const app = await createWithPassword();
+  await app.write({ other: 'b' });
+  assert.deepEqual(app.summarize(), ['Healthy', false]);
+  await app.write({ password: 'second' });
+  await app.write({ password: 'first' });
+  assert.deepEqual(app.summarize(), ['Healthy', false]);
+});
+
+test('the policy is not Healthy while a new pod crashes on the edit of a variable', async () => {
+  const app = await createWithPassword();
+  await app.write({ password: 'wrong' });
+  const now = app.now();
+  Object.assign(app.pods()[0] ?? assert.fail(), {
+    bornAt: now,
+    begunAt: now,
+    readySince: undefined,
+    firstReadyAt: undefined,
+    unreadySince: now,
+    trouble: { cause: 'ended', message: 'container app ended with exit code 1', words: null },
+    containers: [{ name: 'app', ready: false, starts: [now], id: null, endedAt: now }],
+  });
+  await app.run(20);
+  assert.equal(app.status()?.phase, 'Progressing');
+  await app.run(60);
+  assert.equal(app.status()?.phase, 'Degraded');
+});
