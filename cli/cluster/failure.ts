@@ -53,35 +53,40 @@ export async function readExplanation(
   const mountError = await findMountError(cluster, policy, pods).catch(nullIf('Forbidden'));
   const mountErrors = mountError === null ? [] : [oneLine(mountError)];
   const reason = conditions.find(({ type }) => type === 'Ready')?.reason;
-  const rollout = findFailedRollout(policy);
-  const hasFailed = rollout !== null || reason === 'PreflightFailed' || reason === 'PodsFailing';
-  if (!hasFailed) return { ...plain, details: [...mountErrors, ...plain.details] };
+  const hasFailed =
+    findFailedRollout(policy) !== null || reason === 'PreflightFailed' || reason === 'PodsFailing';
+  // No pod has got an edit that preflight has held.
+  const options = { isOnPage, hidesLog: hidesLog || reason === 'PreflightFailed' };
+  const found = hasFailed ? await readFailure(cluster, policy, pods, options) : plain;
+  return { ...found, details: [...mountErrors, ...found.details] };
+}
 
+async function readFailure(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+  pods: readonly Pod[],
+  { isOnPage, hidesLog }: ReadOptions,
+): Promise<ReadExplanation> {
   const { name, namespace } = policy.metadata;
+  const rollout = findFailedRollout(policy);
   const reload =
     rollout === null
       ? null
       : await findReload(cluster, `${name}-${rollout}`).catch(nullIf('Forbidden'));
   const change = await readChange(cluster.kube, policy, reload, pods[0]?.owner);
-  // No pod has got an edit that preflight has held.
-  const hasLog = reason !== 'PreflightFailed';
-  const found =
-    hasLog && !hidesLog
-      ? await readAppLog(cluster, policy, reload?.status?.log, pods).catch(explainMissingLog)
-      : null;
-  const log = found instanceof Problem ? null : found;
-  const explanation = explain(policy, {
-    change,
-    isOnPage,
-    appLine: findCauseLine(log?.lines ?? []),
-  });
-  const aboutLog = [
-    ...(found instanceof Problem ? [`The app's log is not shown: ${oneLine(found.message)}`] : []),
-    ...(hidesLog && isCauseInLog(policy)
-      ? [`To see the app's own error, run kubectl reload get ${name} -n ${namespace}`]
-      : []),
-  ];
-  return { ...explanation, details: [...mountErrors, ...explanation.details, ...aboutLog], log };
+  const withoutLog = (...notes: readonly string[]) => {
+    const explanation = explain(policy, { change, isOnPage });
+    return { ...explanation, details: [...explanation.details, ...notes], log: null };
+  };
+  if (hidesLog)
+    return isCauseInLog(policy)
+      ? withoutLog(`To see the app's own error, run kubectl reload get ${name} -n ${namespace}`)
+      : withoutLog();
+  const log = await readAppLog(cluster, policy, reload?.status?.log, pods).catch(explainMissingLog);
+  if (log instanceof Problem)
+    return withoutLog(`The app's log is not shown: ${oneLine(log.message)}`);
+  const appLine = findCauseLine(log?.lines ?? []);
+  return { ...explain(policy, { change, isOnPage, appLine }), log };
 }
 
 /**

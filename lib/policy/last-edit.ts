@@ -47,23 +47,33 @@ export async function readChange(
   const last = edits.at(-1);
   const isEditRecorded = reload !== null && reload.spec.revision !== reload.spec.from;
   const manager = isEditRecorded ? reload.spec.changedBy : last?.manager;
-  // A source may belong to another Helm release, such as that of a database.
-  const helmRelease =
-    reload?.spec.helm?.release ?? edits.findLast((it) => it.manager === 'helm')?.helmRelease;
-  const readServing = async () =>
-    manager === 'helm' && helmRelease !== undefined
-      ? findServingRevision(await listHelmRevisions(kube, namespace, helmRelease), status)
-      : undefined;
   const changed = !isEditRecorded && last?.isTemplate ? workload : released;
   return {
     namespace,
     policy: metadata.name,
     manager,
-    helmRelease,
-    servingRevision: reload?.spec.helm?.serving ?? (await readServing()),
+    helmRelease: undefined,
+    ...(manager === 'helm' && (await readHelm(kube, namespace, status, reload?.spec.helm, edits))),
     workload: changed?.toLowerCase().replace(' ', '/'),
     hasEdit: status.sourceRevision !== status.stableRevision,
   };
+}
+
+/** What a Reload has recorded needs no right to Helm's Secrets. */
+async function readHelm(
+  kube: Pick<Kube, 'list'>,
+  namespace: string,
+  status: ReloadPolicyStatus,
+  recorded: Reload['spec']['helm'],
+  edits: readonly Edit[],
+): Promise<Pick<Change, 'helmRelease' | 'servingRevision'>> {
+  // A source may belong to another Helm release, such as that of a database.
+  const helmRelease =
+    recorded?.release ?? edits.findLast((it) => it.manager === 'helm')?.helmRelease;
+  if (helmRelease === undefined || recorded?.serving !== undefined)
+    return { helmRelease, servingRevision: recorded?.serving };
+  const revisions = await listHelmRevisions(kube, namespace, helmRelease);
+  return { helmRelease, servingRevision: findServingRevision(revisions, status) };
 }
 
 /** `workloads` has names such as `Deployment web`. The result is oldest first. */

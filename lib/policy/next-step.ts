@@ -22,36 +22,53 @@ export type AdviceEvidence = {
 
 /** Null while nothing waits for a person, or if a statement has the command already. */
 export function sayNextStep(
-  { metadata, status = {} }: Explained,
+  policy: Explained,
+  statements: readonly Statement[],
+  evidence: AdviceEvidence,
+): string | null {
+  const { metadata, status = {} } = policy;
+  const { phase, memory, sourceRevision, quarantined = [] } = status;
+  if (phase !== 'Paused' && phase !== 'Degraded') return null;
+  const chosen = chooseCommand(statements);
+  if (chosen === undefined) return null;
+  const isRefused = quarantined.some(({ revision }) => revision === sourceRevision);
+  const isRevoked = statements.some(({ code }) => code === 'SecretRevoked');
+  const hasFailed = statements.some(({ code }) => traitsOf({ reason: code })?.kind === 'failure');
+  // A revert would bring back a value that may have leaked.
+  if (isRevoked && hasFailed)
+    return 'fix the change, but do not revert the Secret: its old value is revoked';
+  const repair = chosen.command === 'fix' ? sayHandleRepair(policy, statements) : null;
+  const revert = isRevoked ? null : sayRevert({ ...chosen, isRefused }, statements, evidence);
+  const { name, namespace } = metadata;
+  const given = { policy: name, namespace, frozenNamespace: memory?.frozenNamespace, isRefused };
+  return repair ?? revert ?? COMMANDS[chosen.command]({ ...chosen, ...given });
+}
+
+/** The change is not at fault if the pods could not be told to reload it. */
+function sayHandleRepair(
+  { metadata: { name, namespace }, status }: Explained,
+  statements: readonly Statement[],
+): string | null {
+  const hasGap = (code: string) => status?.conditions?.some(({ reason }) => reason === code);
+  if (hasGap('CommandOutdated'))
+    return `to give the pods the present command, run kubectl reload pin ${name} -n ${namespace}`;
+  return hasGap('HandleUnusable') && statements.some(({ code }) => code === 'PodRefused')
+    ? `to correct spec.handle, run kubectl edit rp ${name} -n ${namespace}`
+    : null;
+}
+
+/** Null if the reason's own command is the better step. */
+function sayRevert(
+  { command, isInMessage, isRefused }: Choice & { readonly isRefused: boolean },
   statements: readonly Statement[],
   { change, isOnPage = false }: AdviceEvidence,
 ): string | null {
-  const { phase, memory, sourceRevision, quarantined = [], conditions = [] } = status;
-  if (phase !== 'Paused' && phase !== 'Degraded') return null;
-  const { name: policy, namespace } = metadata;
-  const has = (code: string) => statements.some((it) => it.code === code);
-  const hasGap = (code: string) => conditions.some(({ reason }) => reason === code);
-  const chosen = chooseCommand(statements);
-  const isRevoked = has('SecretRevoked');
-  const isRefused = quarantined.some(({ revision }) => revision === sourceRevision);
-  const isFix = chosen?.command === 'fix' && !isRevoked;
-
-  if (isFix && hasGap('CommandOutdated'))
-    return `to give the pods the present command, run kubectl reload pin ${policy} -n ${namespace}`;
-  if (isFix && has('PodRefused') && hasGap('HandleUnusable'))
-    return `to correct spec.handle, run kubectl edit rp ${policy} -n ${namespace}`;
-  if (change !== undefined && !isRevoked) {
-    const revert = oneLine(adviseRevert(change, { isOnPage }));
-    if ((isFix && isRefused) || chosen?.command === 'plan') return `fix the change, or ${revert}`;
-    if (has('PodsFailing') && !chosen?.isInMessage)
-      return `if the last change is the cause, ${revert}`;
-  }
-  if (isRevoked && statements.some(({ reason }) => reason && traitsOf(reason)?.kind === 'failure'))
-    return 'fix the change, but do not revert the Secret: its old value is revoked';
-  if (chosen === undefined) return null;
-  if (isFix && isRefused && isOnPage) return 'fix or revert the change';
-  const frozenNamespace = memory?.frozenNamespace;
-  return COMMANDS[chosen.command]({ ...chosen, policy, namespace, frozenNamespace, isRefused });
+  const isFix = command === 'fix' && isRefused;
+  if (change === undefined) return isFix && isOnPage ? 'fix or revert the change' : null;
+  const revert = oneLine(adviseRevert(change, { isOnPage }));
+  if (isFix || command === 'plan') return `fix the change, or ${revert}`;
+  const arePodsFailing = statements.some(({ code }) => code === 'PodsFailing');
+  return arePodsFailing && !isInMessage ? `if the last change is the cause, ${revert}` : null;
 }
 
 type Choice = {

@@ -240,11 +240,6 @@ export function countUnprotected(
 
 /** The sidecars of some pods have found that they could not fire the policy's handle. */
 export function hasUnusableHandle(policy: ReloadPolicy): boolean {
-  const hasFault = policy.status?.conditions?.some(({ reason }) => reason === 'HandleUnusable');
-  return hasFault === true || hasOldCommands(policy);
-}
-
-/** Some pods were created before the present commands of the policy. */
-export function hasOldCommands({ status }: ReloadPolicy): boolean {
-  return status?.conditions?.some(({ reason }) => reason === 'CommandOutdated') ?? false;
+  const reasons = ['HandleUnusable', 'CommandOutdated'];
+  return policy.status?.conditions?.some(({ reason }) => reasons.includes(reason)) ?? false;
 }

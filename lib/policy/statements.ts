@@ -30,7 +30,7 @@ const SAID_BY_HEADLINE: readonly string[] = ['RevisionWaits', 'RevisionRefused',
 
 /** Null if the status has no reasons, or has one that this version does not know. */
 export function readStatements(status: ReloadPolicyStatus): readonly Statement[] | null {
-  const { reasons: stored = [], phase } = status;
+  const { reasons: stored = [] } = status;
   const statements: Statement[] = [];
   let introduction = '';
   for (const [i, entry] of stored.entries()) {
@@ -49,6 +49,13 @@ export function readStatements(status: ReloadPolicyStatus): readonly Statement[]
     statements.push({ code, reason, clauses: toClauses(code, introduction + text, status) });
     introduction = '';
   }
+  return statements.length === 0 ? null : selectRelevant(statements, status);
+}
+
+function selectRelevant(
+  statements: readonly Statement[],
+  { phase }: ReloadPolicyStatus,
+): readonly Statement[] {
   // The planner has not run, so the other reasons are from before.
   const unplanned = statements.find(({ code }) => traitsOf({ reason: code })?.kind === 'unplanned');
   if (unplanned !== undefined) return [unplanned];
@@ -59,8 +66,7 @@ export function readStatements(status: ReloadPolicyStatus): readonly Statement[]
     if (reason.reason === 'Unmanaged') return !hasFinding;
     return phase === 'Healthy' || phaseOf([reason]) !== 'Healthy';
   });
-  if (relevant.length > 0) return relevant;
-  return statements.length > 0 ? statements : null;
+  return relevant.length > 0 ? relevant : statements;
 }
 
 /** These messages end with the words of a person. */
