@@ -5,6 +5,7 @@
  *       [dashboard] [rollout] [start] [releases] [upgrade] [failover] [webhook] [external] [shared]
  *       [peers] [pace] [plugin] [idle]
  *
+ * `plugin` takes POLICIES=500, and COMMANDS='^status|page', a pattern for its rows.
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' NAMESPACES=500 (`scale`; 0
  * skips that part), LINK_SIZES=10000 (`link`), BASELINE=folder (`link`, `plugin`), SHARED_SIZES='1
  * 100' (`shared`), POLICIES=100 EDITS=10 (`tenants`), FLEET_STAGES='25 175' FLEET_LIMIT=25

@@ -32,6 +32,8 @@ import { type Timing, timePage } from './plugin-page.ts';
 
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const MANY = Number(process.env.POLICIES ?? 500);
+/** The rows to measure. */
+const COMMANDS = new RegExp(process.env.COMMANDS ?? '');
 const KIB = 1024;
 /** The key counts against the limit of a ConfigMap, too. */
 const MIB = KIB * KIB - 32;
@@ -58,9 +60,12 @@ export async function pluginBench(cluster: BenchCluster): Promise<Findings> {
 
   const broken = listUntimed().map((name) => `the command ${name} is not timed`);
   const rows = new Map<string, string[]>();
-  const record = (what: string, target: string, cell: string) =>
+  const record = (what: string, target: string, cell: string) => {
+    console.error(`${what}: ${cell}`);
     rows.set(what, [...(rows.get(what) ?? [what, target]), cell]);
+  };
   const measure = async (what: string, target: string, time: (() => Promise<Timing>) | null) => {
+    if (!COMMANDS.test(what)) return;
     const rounds: Timing[] = [];
     while (time !== null && rounds.length < ROUNDS) rounds.push(await time());
     const say = (key: keyof Timing) => (median(rounds.map((it) => it[key])) / 1000).toFixed(2);
