@@ -16,6 +16,7 @@ import {
   CANDIDATE,
   healthy,
   pausedByUser,
+  remembering,
   rolling,
   STABLE,
 } from '../testing/objects.ts';
@@ -157,11 +158,11 @@ test('a change in the cluster is pushed to the page', async (t) => {
 
 test('the page receives only the name and sizes of a Secret', async (t) => {
   const { baseUrl, authorization } = await startDashboard(t, shop());
-  const diff = `${baseUrl}/diff?namespace=shop&from=${STABLE}&to=${CANDIDATE}`;
+  const diff = `${baseUrl}/diff?namespace=shop&policy=web&rollout=7`;
   const answer = async () => await (await fetch(diff, { headers: { authorization } })).text();
   let text = await answer();
   // The dashboard may not have listed the policies yet.
-  while (text.includes('no longer kept')) text = await answer();
+  while (text.includes('there is no ReloadPolicy')) text = await answer();
   assert.match(text, /Secret web-tls, key: changed, 7 → 13 bytes/);
   assert.match(text, /{"kind":"green","text":"\+ workers 2"/);
   assert.doesNotMatch(text, /hunter2|correct horse/);
@@ -205,16 +206,16 @@ test('a user who may not read Secrets sees the queued edit of a ConfigMap', asyn
   assert.match(await readPendingDiff(t, false), /\+ workers 2.*Secrets are not compared/);
 });
 
-test('a diff from a deleted revision to an unknown one leaves no unhandled rejection', async (t) => {
+test('the diff of an unknown rollout says so', async (t) => {
   const reloadpolicies = [aPolicy({ ...rolling, revisions })];
   const { baseUrl, authorization } = await startDashboard(
     t,
     apiWith({ reloadpolicies, reloads: [], pods: [] }),
   );
-  const diff = `${baseUrl}/diff?namespace=shop&from=${STABLE}&to=unknown`;
-  await until('the unknown revision is named', async () => {
+  const diff = `${baseUrl}/diff?namespace=shop&policy=web&rollout=3`;
+  await until('the unknown rollout is named', async () => {
     const response = await fetch(diff, { headers: { authorization } });
-    return (await response.text()).includes('revision unknown is no longer kept');
+    return (await response.text()).includes('rollout 3 is not recorded');
   });
 });
 
@@ -259,10 +260,12 @@ test('only the action that the user confirmed is performed', async (t) => {
   assert.deepEqual(api.writes, [['/api/v1/namespaces/shop', { metadata: { annotations } }]]);
 });
 
-/** Wave 3 waits for approval. */
+/** Wave 2 waits for approval. */
 const waiting: ReloadPolicyStatus = {
   ...rolling,
-  reasons: [{ reason: 'AwaitingApproval', wave: 3, waves: 3 }],
+  wave: 1,
+  waves: rolling.waves?.slice(0, 1),
+  reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }],
 };
 
 // The watch still shows rollout 7, but a GET of the policy already returns rollout 8.
@@ -321,6 +324,18 @@ for (const [name, expected] of [
     )({ why: 'all is well' });
     assert.match(outcome.stdout, expected);
   });
+
+test('a retry with a reason of only spaces says that it needs one', async (t) => {
+  const failure = { reason: 'PodRefused', message: 'web-b refused it' } as const;
+  const failed = aPolicy({ ...rolling, ...remembering({ failed: failure }) });
+  const api = apiWith(
+    { reloadpolicies: [failed], reloads: [], pods: [] },
+    { found: { [POLICY]: failed } },
+  );
+  const press = await waitForButton(await startDashboard(t, api, { canAct: true }), 'retry');
+  assert.deepEqual((await press({ why: '  ' })).stderr, ['retry needs a reason']);
+  assert.deepEqual(api.writes, []);
+});
 
 test('actions are disabled without --actions', async (t) => {
   const { baseUrl, authorization } = await startDashboard(t, shop());

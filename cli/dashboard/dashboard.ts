@@ -3,11 +3,12 @@
 
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isKube } from '../../lib/kube/errors.ts';
-import { shortenDigests } from '../../lib/text/cut.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { Kube } from '../../lib/kube/client.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { indexRevisions, readLiveContents, readRemainingContents } from '../cluster/objects.ts';
-import { type DiffLine, listChanges } from '../show/changes.ts';
+import { readExplanation } from '../cluster/failure.ts';
+import type { DiffLine } from '../show/changes.ts';
+import { readPendingDiff, readRolloutDiff } from '../show/read-diff.ts';
 import { createActions } from './actions.ts';
 import { createChangeActions } from './change-actions.ts';
 import { type Live, type LiveView, watchCluster } from './live.ts';
@@ -82,14 +83,7 @@ export function createSite(
       openPageCount -= 1;
     }
   };
-  const diff = (query: URLSearchParams) =>
-    diffRevisions({ kube, namespace: query.get('namespace') ?? '' }, clusterWatch, query);
-  const pendingDiff = (query: URLSearchParams) =>
-    diffPendingEdit({ kube, namespace: query.get('namespace') ?? '' }, clusterWatch, query);
-  const getHandlers = new Map([
-    ['/diff', diff],
-    ['/pending-diff', pendingDiff],
-  ]);
+  const getHandlers = createReadHandlers(kube, clusterWatch);
   const site: Site = { getHandlers, stream: streamUpdates };
   // A read-only dashboard has no POST handler.
   if (!canAct) return site;
@@ -108,54 +102,47 @@ export function createSite(
   return { ...site, getHandlers: gets, postHandlers: posts };
 }
 
-/** The lines of `kubectl reload diff`. For Secrets, only key names and sizes are returned. */
-async function diffRevisions(
-  { kube, namespace }: Cluster,
-  clusterWatch: Live,
-  query: URLSearchParams,
-): Promise<{ lines: DiffLine[] }> {
-  const policies = clusterWatch
-    .policies()
-    .filter(({ metadata }) => metadata.namespace === namespace);
-  const sourcesByRevision = indexRevisions(policies, clusterWatch.reloads(namespace));
-  const sides = ['from', 'to'].map((side) => {
-    const revision = query.get(side) ?? '';
-    const sources = sourcesByRevision.get(revision);
-    if (sources === undefined)
-      throw new Error(shortenDigests(`revision ${revision} is no longer kept`));
-    return sources;
-  });
-  const contentReads = sides.map((sources) => readRemainingContents({ kube, namespace }, sources));
-  const [before = [], after = []] = await Promise.all(contentReads);
-  return { lines: listChanges(before, after) };
+/** What the page fetches for the policy on its screen. */
+function createReadHandlers(kube: Kube, clusterWatch: Live): Site['getHandlers'] {
+  type Read = (cluster: Cluster, policy: ReloadPolicy, query: URLSearchParams) => Promise<object>;
+  const withPolicy = (read: Read) => async (query: URLSearchParams) => {
+    const [namespace, name] = [query.get('namespace') ?? '', query.get('policy') ?? ''];
+    const policy = clusterWatch.findPolicy(namespace, name);
+    if (policy === undefined) throw new Error(`there is no ReloadPolicy ${namespace}/${name}`);
+    return await read({ kube, namespace }, policy, query);
+  };
+  const diff: Read = async (cluster, policy, query) => {
+    const reloads = clusterWatch.reloads(cluster.namespace);
+    const rollout = Number(query.get('rollout'));
+    return toDiff(await readRolloutDiff(cluster, policy, reloads, rollout));
+  };
+  const pendingDiff: Read = async (cluster, policy) =>
+    toDiff(await readPendingDiff(cluster, policy));
+  const explanation: Read = (cluster, policy) =>
+    readExplanation(cluster, policy, { isOnPage: true });
+  return new Map([
+    ['/diff', withPolicy(diff)],
+    ['/pending-diff', withPolicy(pendingDiff)],
+    ['/explanation', withPolicy(explanation)],
+  ]);
 }
 
-/**
- * Compares stable with the live sources, because an edit has no copy until its rollout begins. A
- * user who may not read Secrets still sees the ConfigMaps.
- */
-async function diffPendingEdit(
-  cluster: Cluster,
-  clusterWatch: Live,
-  query: URLSearchParams,
-): Promise<{ lines: DiffLine[] }> {
-  const policy = clusterWatch.findPolicy(cluster.namespace, query.get('policy') ?? '');
-  const { stableRevision, revisions = [], observedSources = [] } = policy?.status ?? {};
-  const stable = revisions.find(({ name }) => name === stableRevision);
-  if (policy === undefined || stable === undefined) throw new Error('stable is not recorded');
-  const diffKind = async (kind: 'ConfigMap' | 'Secret'): Promise<DiffLine[]> => {
-    const isOfKind = (source: { readonly kind: string }) => source.kind === kind;
-    const status = { ...policy.status, observedSources: observedSources.filter(isOfKind) };
-    try {
-      const [before, after] = await Promise.all([
-        readRemainingContents(cluster, stable.sources.filter(isOfKind)),
-        readLiveContents(cluster, { ...policy, status }),
-      ]);
-      return listChanges(before, after);
-    } catch (error) {
-      if (!isKube(error, 'Forbidden')) throw error;
-      return [{ kind: 'bold', text: `${kind}s are not compared: you may not read them` }];
-    }
-  };
-  return { lines: (await Promise.all([diffKind('ConfigMap'), diffKind('Secret')])).flat() };
+/** The lines of `kubectl reload diff`. For Secrets, they have only key names and sizes. */
+export type Diff = { readonly lines: readonly DiffLine[] };
+
+/** A browser takes seconds to lay out the 60,000 lines of a rewritten megabyte. */
+const MAX_DIFF_LINES = 1000;
+
+/** Each file keeps its heading and its share of the lines, so that a large one hides no other. */
+function toDiff(lines: readonly DiffLine[]): Diff {
+  if (lines.length <= MAX_DIFF_LINES) return { lines };
+  const starts = lines.flatMap(({ kind }, i) => (kind === 'bold' || i === 0 ? i : []));
+  const half = Math.ceil(MAX_DIFF_LINES / starts.length / 2);
+  const shortened = starts.flatMap((start, i): readonly DiffLine[] => {
+    const file = lines.slice(start, starts[i + 1]);
+    if (file.length <= 2 * half) return file;
+    const text = `  … ${file.length - 2 * half} more lines, which kubectl reload diff shows`;
+    return [...file.slice(0, half), { kind: 'dim', text }, ...file.slice(-half)];
+  });
+  return { lines: shortened };
 }

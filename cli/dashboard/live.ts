@@ -58,7 +58,7 @@ export const POLL_INTERVAL_MS = 1000;
 /** A user may have the right to get a Namespace, and not to watch it. So the notices are polled. */
 const NOTICE_INTERVAL_MS = 5000;
 /** A connection that dies without an error is noticed after this time. */
-const STALL_MS = 20_000;
+const STALL_MS = 30_000;
 
 /** The page shows failures from `health()`, so nothing is logged to the terminal. */
 const SILENT: Log = { debug() {}, info() {}, warn() {}, error() {} };

@@ -14,10 +14,16 @@ import {
 import { offeredActions, type Right } from './offered-actions.ts';
 
 const ALL_RIGHTS: readonly Right[] = ['create reloadrequests', 'patch namespaces'];
-const atRest: ReloadPolicyStatus = { ...healthy, rollout: 7, outcome: 'Succeeded' };
+const revisions = [STABLE, CANDIDATE].map((name) => ({
+  name,
+  sources: [{ kind: 'ConfigMap' as const, name: 'web-config', digest: name }],
+}));
+const atRest: ReloadPolicyStatus = { ...healthy, rollout: 7, outcome: 'Succeeded', revisions };
 const waiting: ReloadPolicyStatus = {
   ...rolling,
-  reasons: [{ reason: 'AwaitingApproval', wave: 3, waves: 3 }],
+  wave: 1,
+  waves: rolling.waves?.slice(0, 1),
+  reasons: [{ reason: 'AwaitingApproval', wave: 2, waves: 3 }],
 };
 
 /** Returns the command line of each action that is available. */
@@ -47,7 +53,7 @@ test('a failed rollout that is rolling back cannot be paused, promoted or aborte
 });
 
 test('an approval names the wave that the user saw', () => {
-  assert.ok(offered(waiting).includes('approve web --wave 3'));
+  assert.ok(offered(waiting).includes('approve web --wave 2'));
 });
 
 test('a paused or frozen rollout can be resumed', () => {

@@ -5,15 +5,9 @@
 
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
-import { shortenDigests } from '../../lib/text/cut.ts';
-import {
-  describeNoRollout,
-  findWaveToApprove,
-  isRolloutPaused,
-  openReloadName,
-  retryableRevisions,
-} from '../actions/request.ts';
+import { toSentence } from '../../lib/text/clauses.ts';
+import { previewAction } from '../actions/preview.ts';
+import { isRolloutPaused } from '../actions/request.ts';
 
 export type OfferedAction = {
   readonly name: string;
@@ -50,131 +44,50 @@ export type OfferInput = {
   readonly isFrozen: boolean;
 };
 
-/** An action, before the defaults and the user's rights are applied. */
-type Button = Pick<OfferedAction, 'args' | 'effect'> & Partial<OfferedAction>;
+/** An action, before the user's rights are applied. */
+type Button = Omit<OfferedAction, 'name' | 'hasRight'>;
+
+const REASONS = {
+  approve: 'optional',
+  pause: 'optional',
+  resume: 'none',
+  promote: 'optional',
+  abort: 'optional',
+  retry: 'required',
+  undo: 'optional',
+} as const;
 
 export function offeredActions(input: OfferInput): readonly OfferedAction[] {
   const { policy, reloads, rights, isFrozen } = input;
   const { namespace, uid } = policy.metadata;
-  const { candidateRevision = '', rollout = 0 } = policy.status ?? {};
-  const target = { uid, rollout, revision: candidateRevision };
-
-  /**
-   * By default a button needs a running rollout. A missing right wins over any other reason why it
-   * is unavailable.
-   */
+  /** A missing right wins over any other reason why a button is unavailable. */
   const offer = (right: Right, button: Button): OfferedAction => {
-    const { args, effect, reason = 'optional', whyUnavailable = whyNotRunning(policy) } = button;
     const hasRight = rights.has(right);
-    return {
-      name: args[0] ?? '',
+    const whyUnavailable = hasRight
+      ? button.whyUnavailable
+      : `You may not ${right} in ${namespace}.`;
+    return { ...button, name: button.args[0] ?? '', hasRight, whyUnavailable };
+  };
+  const pauseOrResume = isRolloutPaused(policy) ? 'resume' : 'pause';
+  const names = ['approve', pauseOrResume, 'promote', 'abort', 'retry', 'undo'] as const;
+  const requests = names.map((name) => {
+    const { args, effect, refusal, target } = previewAction(name, policy, reloads);
+    return offer('create reloadrequests', {
       args,
-      effect: shortenDigests(effect),
-      target: button.target === undefined ? target : button.target,
-      reason,
-      hasRight,
-      whyUnavailable: hasRight ? whyUnavailable : `You may not ${right} in ${namespace}.`,
-    };
-  };
-  const requests = [
-    ...steeringButtons(policy),
-    retryButton(policy, target),
-    undoButton(policy, reloads, target),
-  ];
-  return [
-    ...requests.map((button) => offer('create reloadrequests', button)),
-    offer('patch namespaces', {
-      ...freezeButton(namespace, isFrozen),
-      target: null,
-      whyUnavailable: null,
-    }),
-  ];
+      effect,
+      target: { uid, ...target },
+      reason: REASONS[name],
+      whyUnavailable: refusal && toSentence(refusal),
+    });
+  });
+  const freeze = { ...freezeButton(namespace, isFrozen), target: null, whyUnavailable: null };
+  return [...requests, offer('patch namespaces', freeze)];
 }
 
-function whyNotRunning(policy: ReloadPolicy): string | null {
-  if (openReloadName(policy) === null) return describeNoRollout(policy);
-  // An open rollout without a candidate is rolling back.
-  return policy.status?.candidateRevision ? null : 'The pods are on their way back to stable.';
-}
-
-/** The buttons that steer a running rollout. */
-function steeringButtons(policy: ReloadPolicy): readonly Button[] {
-  const { metadata, spec, status = {} } = policy;
-  const { name } = metadata;
-  const { candidateRevision: candidate = '', stableRevision: stable = '', wave = 0 } = status;
-  const waveToApprove = findWaveToApprove(status);
-  const isLastWave = wave >= spec.waves.length;
-  const approve: Button = {
-    args: ['approve', name, ...(waveToApprove === null ? [] : ['--wave', String(waveToApprove)])],
-    effect: `Wave ${waveToApprove} of ${spec.waves.length} opens: its pods get ${candidate}.`,
-    whyUnavailable: waveToApprove === null ? 'No wave is waiting for approval.' : null,
-  };
-  const pauseOrResume: Button = isRolloutPaused(policy)
-    ? {
-        args: ['resume', name],
-        effect: `The rollout of ${candidate} continues from where it stopped.`,
-        reason: 'none',
-      }
-    : {
-        args: ['pause', name],
-        effect: `No further pod gets ${candidate}, and no wave opens, until you resume.`,
-      };
-  const promote: Button = {
-    args: ['promote', name],
-    effect: isLastWave
-      ? `The rollout ends now as a success: ${candidate} becomes stable without the rest of the bake and its gates.`
-      : `Wave ${wave + 1} of ${spec.waves.length} opens now, without the rest of the bake, its gates or an approval. Its pods get ${candidate}.`,
-  };
-  const abort: Button = {
-    args: ['abort', name],
-    effect: `Pods on ${candidate} go back to ${stable || 'what they ran before'}, and ${candidate} is refused until you retry it, or revert it and apply it again.`,
-  };
-  return [approve, pauseOrResume, promote, abort];
-}
-
-/** Retries the revision that failed last. `target` is the present rollout with its candidate. */
-function retryButton(
-  { metadata: { name }, status = {} }: ReloadPolicy,
-  target: ActionTarget,
-): Button {
-  const candidate = target.revision;
-  const failed = retryableRevisions(status).at(-1);
-  return {
-    args: ['retry', failed?.revision ?? '', '--policy', name],
-    effect:
-      failed?.revision === candidate
-        ? `The rollout of ${candidate} starts again at wave 1. It failed because: ${failed.message}`
-        : `${failed?.revision} is no longer refused. If the sources still have it, it is rolled out again in waves. It failed because: ${failed?.message}`,
-    whyUnavailable: failed === undefined ? 'No revision is refused.' : null,
-    reason: 'required',
-    target: { ...target, rollout: failed?.rollout ?? 0, revision: failed?.revision ?? '' },
-  };
-}
-
-function undoButton(
-  policy: ReloadPolicy,
-  reloads: readonly Reload[],
-  target: ActionTarget,
-): Button {
-  const { candidateRevision: candidate = '', stableRevision: stable = '' } = policy.status ?? {};
-  const previous = previousStable(policy, reloads);
-  const whyNoUndo = () => {
-    if (openReloadName(policy) !== null && candidate !== stable)
-      return (
-        whyNotRunning(policy) ?? 'A rollout is under way: abort takes its pods back to stable.'
-      );
-    if (previous === null) return 'The previous revision is not recorded.';
-    return whyNothingToUndo(policy, reloads);
-  };
-  return {
-    args: ['undo', policy.metadata.name, ...(previous === null ? [] : ['--to', previous])],
-    effect: `The pods go back from ${stable} to ${previous}. The current content of the sources is skipped until it changes.`,
-    whyUnavailable: whyNoUndo(),
-    target: { ...target, revision: previous ?? '' },
-  };
-}
-
-function freezeButton(namespace: string, isFrozen: boolean): Button {
+function freezeButton(
+  namespace: string,
+  isFrozen: boolean,
+): Pick<Button, 'args' | 'effect' | 'reason'> {
   if (isFrozen)
     return {
       args: ['unfreeze', namespace],
@@ -184,5 +97,6 @@ function freezeButton(namespace: string, isFrozen: boolean): Button {
   return {
     args: ['freeze', namespace],
     effect: `All rollouts in the namespace ${namespace} wait until you unfreeze it. Rollbacks still work.`,
+    reason: 'optional',
   };
 }

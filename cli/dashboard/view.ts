@@ -8,6 +8,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { findFleetRule } from '../../lib/model/reasons.ts';
 import { sayStart } from '../../lib/model/words.ts';
+import { type Explanation, explain, explainPast } from '../../lib/policy/explain.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { compareNaturally } from '../../lib/text/natural-order.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
@@ -49,6 +50,7 @@ export type RolloutView = {
   /** What started the rollout, and who edited the source. */
   readonly why: string;
   readonly message: string;
+  readonly explanation: Explanation;
 };
 
 /**
@@ -77,9 +79,11 @@ export type PolicyView = {
   /** `Failing`: pods fail now. After a rollback, the pods serve. */
   readonly state: (typeof STATES)[number];
   readonly message: string;
+  /** It lacks the app's own error, which the page fetches for the policy on its screen. */
+  readonly explanation: Explanation;
   readonly stable: string | null;
   readonly candidate: string | null;
-  /** The revision of an edit whose rollout has not begun. */
+  /** The revision of a change whose rollout has not begun. A new pod template keeps stable's. */
   readonly pending: string | null;
   /** The revision of the last rollout, if that rollout put it in quarantine. */
   readonly failed: string | null;
@@ -134,6 +138,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     phase,
     state: findState(status),
     message: oneLine(message),
+    explanation: explain(policy, { isOnPage: true }),
     stable: stableRevision,
     candidate: candidateRevision,
     pending: findPendingRevision(status),
@@ -193,6 +198,8 @@ export function byUrgency(a: PolicyView, b: PolicyView): number {
 function findPendingRevision(status: ReloadPolicyStatus): string | null {
   const { sourceRevision, stableRevision, candidateRevision, quarantined = [] } = status;
   if (sourceRevision === undefined || stableRevision === undefined) return null;
+  const isWaiting = status.reasons?.some(({ reason }) => reason === 'RevisionWaits');
+  if (isWaiting && candidateRevision === undefined) return sourceRevision;
   // The history shows the changes of a revision that has had a rollout.
   const begun = [stableRevision, candidateRevision, ...quarantined.map((it) => it.revision)];
   return begun.includes(sourceRevision) ? null : sourceRevision;
@@ -244,7 +251,8 @@ export function stableIfAllPodsRunIt(status: ReloadPolicyStatus): string | null 
   return isAtRest && areAllApplied ? (stableRevision ?? null) : null;
 }
 
-function rolloutView({ metadata, spec, status = {} }: Reload): RolloutView {
+function rolloutView(reload: Reload): RolloutView {
+  const { metadata, spec, status = {} } = reload;
   return {
     rollout: spec.rollout,
     revision: spec.revision,
@@ -254,5 +262,6 @@ function rolloutView({ metadata, spec, status = {} }: Reload): RolloutView {
     completionTime: status.completionTime ?? null,
     why: oneLine(describeRollout(spec)),
     message: oneLine(status.message ?? ''),
+    explanation: explainPast(reload),
   };
 }

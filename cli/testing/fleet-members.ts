@@ -71,7 +71,15 @@ export function aStoppedFleet(size: number): readonly ReloadPolicy[] {
     aMember(
       'shop-eu',
       { state: 'Failed' },
-      { phase: 'Degraded', message, quarantined: [failure] },
+      {
+        phase: 'Degraded',
+        message,
+        reasons: [{ reason: 'PodRestarted', revision: CANDIDATE, text: message }],
+        rollout: 1,
+        outcome: 'RolledBack',
+        waves: [{ upTo: '1', pods: 1, openTime: '2026-11-02T10:43:38Z' }],
+        quarantined: [failure],
+      },
       { stage: 2 },
     ),
     aMember('shop-us', {}, stopped, { stage: 2 }),

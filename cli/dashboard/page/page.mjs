@@ -5,8 +5,10 @@ import {
   openActionDialog,
   openChangeDialog,
 } from './actions.mjs';
+import { createFetcher } from './answers.mjs';
 import { byId, h, mark, show } from './dom.mjs';
-import { hashParams, listen, request } from './live.mjs';
+import { explanation } from './explanation.mjs';
+import { hashParams, listen } from './live.mjs';
 import { cellAfter, podMap } from './pod-map.mjs';
 import { diff, gates, history, waves } from './rollout.mjs';
 import { sharedChanges } from './shared-changes.mjs';
@@ -14,8 +16,8 @@ import { lookOf, pill } from './states.mjs';
 import { count, formatTime, policyKey } from './words.mjs';
 
 /** @import { GroupVerb } from '../../actions/group-steps.ts' */
-/** @import { DiffLine } from '../../show/changes.ts' */
-/** @import { PageUpdate } from '../dashboard.ts' */
+/** @import { ReadExplanation } from '../../cluster/failure.ts' */
+/** @import { Diff, PageUpdate } from '../dashboard.ts' */
 /** @import { PolicyView, RolloutView } from '../view.ts' */
 
 /**
@@ -31,13 +33,14 @@ const state = {
   compared: /** @type {{ rollout: number, until: string } | null} */ (null),
   filter: '',
 };
-/**
- * The diffs, by path. `lines` is an array, an error message, or null during the first fetch.
- * `retryAt` is the time of the retry after a failure.
- * @type {Map<string, { lines: DiffLine[] | string | null, retryAt: number }>}
- */
-const diffs = new Map();
-const DIFF_RETRY_MS = 5000;
+/** @type {ReturnType<typeof createFetcher<ReadExplanation>>} */
+const fetchExplanation = createFetcher(draw);
+/** @type {ReturnType<typeof createFetcher<Diff>>} */
+const fetchDiff = createFetcher(draw);
+/** @type {ReturnType<typeof createFetcher<Diff>>} */
+const fetchPendingDiff = createFetcher(draw);
+/** A pod may log its error after the status has last changed. */
+const EXPLANATION_REFRESH_MS = 10_000;
 
 /** The clocks stand still while the data is old. */
 function now() {
@@ -126,7 +129,7 @@ function drawPolicy(policy) {
       h('h1', {}, h('span.muted', {}, `${policy.namespace} / `), policy.name),
       pill(policy.state),
     ),
-    h('p.lead', { 'aria-live': 'polite' }, policy.message || 'It has not been reconciled yet.'),
+    explanation(explain(policy)),
     // This element is always there, so that the cards do not move and lose their scroll position.
     h(
       'div',
@@ -140,7 +143,9 @@ function drawPolicy(policy) {
 
 function drawConnection() {
   const { failing = null, readAt = null } = state.update ?? {};
-  const notice = state.connectionError ?? (failing && `What you see may be old: ${failing}`);
+  const notice =
+    state.connectionError ??
+    (failing && `What you see may be old, because a watch of the cluster fails: ${failing}`);
   const lastRead = readAt === null ? 'not connected' : `as of ${formatTime(readAt)}`;
   show(byId('connection'), notice === null ? 'live' : lastRead);
   byId('connection').className = notice === null ? 'live' : 'offline';
@@ -207,58 +212,49 @@ function comparedRollout(policy) {
   return all.find((it) => it.rollout === chosen) ?? running ?? all.find((it) => it.from) ?? null;
 }
 
+/**
+ * The explanation with the app's own error, once the server has read that.
+ * @param {PolicyView} policy
+ */
+function explain({ namespace, name, phase, history: all, explanation: ofStatus }) {
+  if (phase === 'Healthy') return ofStatus;
+  const version = [all[0], Math.floor(now() / EXPLANATION_REFRESH_MS)];
+  const query = new URLSearchParams({ namespace, policy: name });
+  const answer = fetchExplanation(`/explanation?${query}`, ofStatus, version);
+  return answer !== null && 'what' in answer ? answer : ofStatus;
+}
+
 /** @param {PolicyView} policy */
-function pendingCard({ namespace, name, stable, pending }) {
+function pendingCard({ namespace, name, stable, pending, explanation: why }) {
   if (pending === null) return null;
-  // The server ignores the revisions. They are in the path so that a new edit is fetched anew.
-  const query = new URLSearchParams({ namespace, policy: name, from: stable ?? '', to: pending });
+  const query = new URLSearchParams({ namespace, policy: name });
+  const answer = fetchPendingDiff(`/pending-diff?${query}`, [stable, pending], why);
   const heading = ['What will change', h('span.count', {}, 'its rollout has not begun')];
   return h(
     'section.card.pending',
     { 'data-key': 'pending' },
-    diff(heading, { from: stable, revision: pending }, linesAt(`/pending-diff?${query}`)),
+    diff(heading, { from: stable, revision: pending }, answer),
   );
 }
 
 /**
  * @param {PolicyView} policy
- * @param {Pick<RolloutView, 'rollout' | 'from' | 'revision'>} rollout
+ * @param {Pick<RolloutView, 'rollout' | 'from' | 'revision'>} shown
  */
-function changesCard({ namespace }, rollout) {
-  const query = new URLSearchParams({ namespace, from: rollout.from ?? '', to: rollout.revision });
-  const heading = ['What changed', h('span.count', {}, `rollout ${rollout.rollout}`)];
+function changesCard({ namespace, name, history: all }, { rollout, from, revision }) {
+  const query = new URLSearchParams({ namespace, policy: name, rollout: String(rollout) });
+  const recorded = all.find((it) => it.rollout === rollout);
+  const answer = fetchDiff(
+    `/diff?${query}`,
+    [from, revision],
+    [recorded?.startTime, recorded?.outcome],
+  );
+  const heading = ['What changed', h('span.count', {}, `rollout ${rollout}`)];
   return h(
     'section.card.changes',
     { 'data-key': 'diff' },
-    diff(heading, rollout, linesAt(`/diff?${query}`)),
+    diff(heading, { from, revision }, answer),
   );
-}
-
-/** @param {string} path */
-function linesAt(path) {
-  const { lines = null, retryAt = 0 } = diffs.get(path) ?? {};
-  if (performance.now() >= retryAt) {
-    diffs.set(path, { lines, retryAt: Infinity });
-    void compare(path).then((answer) => {
-      diffs.set(path, answer);
-      draw();
-    });
-  }
-  return lines;
-}
-
-/** @param {string} path */
-async function compare(path) {
-  /** @type {{ lines: DiffLine[] } | { message: string }} */
-  const answer = await request(path)
-    .then((response) => response.json())
-    .catch(() => ({ message: 'The program does not answer.' }));
-  if ('message' in answer)
-    return { lines: answer.message, retryAt: performance.now() + DIFF_RETRY_MS };
-  return {
-    lines: answer.lines.length === 0 ? 'Nothing differs.' : answer.lines,
-    retryAt: Infinity,
-  };
 }
 
 /** @param {string} key */

@@ -1,7 +1,7 @@
 import { h, mark } from './dom.mjs';
 import { count, duration, short } from './words.mjs';
 
-/** @import { DiffLine } from '../../show/changes.ts' */
+/** @import { Diff } from '../dashboard.ts' */
 /** @import { GateLine } from '../gate-lines.ts' */
 /** @import { GateView } from '../gate-views.ts' */
 /** @import { PolicyView, RolloutView } from '../view.ts' */
@@ -283,7 +283,7 @@ export function history({ history: all, failed }, compared, now) {
  * @param {{ failed: string | null, compared: number | null, now: number }} context
  */
 function historyItem(
-  { rollout, revision, from, outcome, startTime, completionTime, why, message },
+  { rollout, revision, from, outcome, startTime, completionTime, why, explanation },
   { failed, compared, now },
 ) {
   const isGoingBack = outcome === null && revision === failed;
@@ -300,7 +300,12 @@ function historyItem(
   };
   const head = [
     h('b', {}, `Rollout ${rollout}`),
-    from && h('button.link', compare, `${short(from)} → ${short(revision)}`),
+    from &&
+      h(
+        'button.link',
+        compare,
+        from === revision ? 'changes' : `${short(from)} → ${short(revision)}`,
+      ),
     h(`span.${tone}`, {}, outcome ?? (isGoingBack ? 'rolling back' : 'under way')),
     startTime &&
       h(
@@ -320,30 +325,37 @@ function historyItem(
       why,
       startTime && ` · took ${duration(end - start)}${completionTime ? '' : ' so far'}`,
     ),
-    message && !['Succeeded', 'Undone'].includes(shownOutcome) && h('div.reason', {}, message),
+    explanation.why && h('div.reason', {}, `${explanation.what} Why: ${explanation.why}`),
   );
 }
 
 /**
- * `lines` is an array of lines, an error message, or null during the fetch.
+ * `answer` is null during the fetch.
  * @param {Child} heading
  * @param {Pick<RolloutView, 'from' | 'revision'>} range
- * @param {DiffLine[] | string | null} lines
+ * @param {Diff | { message: string } | null} answer
  */
-export function diff(heading, range, lines) {
-  /** @param {string} revision */
-  const name = (revision) => h('code', { title: revision }, short(revision));
-  /** @param {DiffLine} line */
-  const diffLine = ({ kind, text }) => h(`div.${kind}`, {}, text);
+export function diff(heading, { from, revision }, answer) {
+  /** @param {string} full */
+  const name = (full) => h('code', { title: full }, short(full));
   return [
     h('h2', {}, heading),
-    h('p.muted', {}, name(range.from ?? ''), ' → ', name(range.revision)),
-    Array.isArray(lines)
-      ? h(
-          'div.diff',
-          { tabindex: '0', role: 'region', 'aria-label': 'Changed lines' },
-          lines.map(diffLine),
-        )
-      : h('p.muted', {}, lines ?? 'Comparing…'),
+    h('p.muted', {}, from !== revision && [name(from ?? ''), ' → ', name(revision)]),
+    diffBody(answer),
   ];
+}
+
+/** @param {Diff | { message: string } | null} answer */
+function diffBody(answer) {
+  if (answer === null) return h('p.muted', {}, 'Comparing…');
+  if ('message' in answer) return h('p.muted', {}, answer.message);
+  if (answer.lines.length === 0) return h('p.muted', {}, 'Nothing differs.');
+  const lines = answer.lines.map(({ kind, text, parts = [{ text }] }) =>
+    h(
+      `div.${kind}`,
+      {},
+      parts.map((it) => (it.isChanged ? h('mark', {}, it.text) : it.text)),
+    ),
+  );
+  return h('div.diff', { tabindex: '0', role: 'region', 'aria-label': 'Changed lines' }, lines);
 }

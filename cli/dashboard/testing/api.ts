@@ -66,7 +66,10 @@ export function apiWith(
           metadata: { resourceVersion: '5', annotations: { 'k8s.io/initial-events-end': 'true' } },
         }),
       );
-      return stream;
+      // The dashboard takes a silent watch for a dead connection.
+      const bookmark = () => event('BOOKMARK', { metadata: { resourceVersion: String(version) } });
+      const timer = setInterval(() => stream.write(bookmark()), 5000);
+      return stream.once('close', () => clearInterval(timer));
     },
     create: async <T>(path: string, body: object) => {
       if (!path.endsWith('/reloadrequests'))

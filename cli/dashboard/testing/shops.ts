@@ -18,6 +18,7 @@ const revisions = [STABLE, CANDIDATE].map((name) => ({
   name,
   sources: [{ kind: 'ConfigMap' as const, name: 'web-config', digest: name }],
 }));
+const SUMMARY = 'ConfigMap web-config, shop.conf';
 const health = { name: 'health', port: 8080, path: '/healthz' };
 
 /** Wave 2 of rollout 7 is baking: half of the pods run the edit. */
@@ -28,6 +29,16 @@ export function aBakingShop(size: number): Api {
     revisions,
     failedPods: [],
     message: `wave 2 of 3 is baking: its pods run ${CANDIDATE} and are Ready, and these gates must pass: health, errors`,
+    reasons: [
+      {
+        reason: 'Baking',
+        revision: CANDIDATE,
+        wave: 2,
+        waves: 3,
+        names: ['health', 'errors', 'failed-orders'],
+      },
+    ],
+    memory: { ...rolling.memory, summary: SUMMARY },
     startTime: ago(6 * MINUTE),
     bakeStartTime: ago(50),
     waves: [
@@ -36,6 +47,7 @@ export function aBakingShop(size: number): Api {
     ],
     gates: [
       { name: 'errors', verdict: 'Pass', message: 'passed' },
+      { name: 'failed-orders', verdict: 'Pass', message: 'passed' },
       { name: 'health', verdict: 'Pass', message: 'passed' },
     ],
   };
@@ -49,7 +61,7 @@ export function aBakingShop(size: number): Api {
       http: [health],
       metrics: [
         {
-          name: 'errors',
+          name: 'failed-orders',
           prometheus: { address: 'http://prometheus.monitoring:9090', query: 'errors' },
           max: '0.01',
         },
@@ -90,7 +102,13 @@ export function aFailedShop(size: number): Api {
   const status: ReloadPolicyStatus = {
     phase: 'Degraded',
     message,
+    reasons: [{ reason: 'PodRefused', revision: CANDIDATE, text: message }],
+    memory: {
+      summary: SUMMARY,
+      reach: { pods: failedPods.length + Math.ceil(size * 0.04), of: size },
+    },
     stableRevision: STABLE,
+    sourceRevision: CANDIDATE,
     rollout: 7,
     revisions,
     failedPods,
