@@ -230,11 +230,24 @@ part_soak() {
 
 part_bench() { exec hack/bench/run.sh; }
 
+# The stories share the cluster dash. The test with two clusters stops the API server of dash-eu.
 part_dashboard() {
+  local tests=test/third-party/dashboard
   hack/make/chromium.sh
-  node --test --test-timeout=300000 --test-concurrency=1 test/third-party/dashboard/page*.test.ts
-  cluster_fresh dash
-  node --test --test-concurrency=1 --test-timeout=600000 test/third-party/dashboard/real-*.test.ts
+  begin_tests
+  trade_memory_for_cpu
+  cluster_fresh dash dash-eu
+  start_job install install_patient_operator dash-eu
+  (install_patient_operator dash)
+  finish_job install
+  OTHER_KUBECONFIG=$KUBECONFIG KUBECONFIG=$(kubeconfig dash-eu) CLUSTER=dash-eu \
+    start_job others node_test --test-concurrency=2 "$tests/two-clusters.test.ts" "$tests/page*.test.ts"
+  OPERATOR=shared side_by_side 4 "$tests"/real-*.test.ts || failed=1
+  finish_job others || failed=1
+}
+install_patient_operator() {
+  cluster_env "$1"
+  test/cluster/images.sh --name "$1" busybox && node test/support/install-shared.ts --patient
 }
 
 # ONLY="vault nginx-3" picks rows. STEPS=good plays only the good change. PROFILES=none leaves each program to its shape.
