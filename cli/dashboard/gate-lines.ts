@@ -25,12 +25,14 @@ export type GateLine = {
 
 type Target = { readonly policy: ReloadPolicy; readonly pods: readonly ObservedPod[] };
 type MetricsSpec = NonNullable<GatesSpec['metrics']>[number];
-type CachedCharts = { readonly at: number; readonly lines: ReadonlyMap<string, GateLine> };
+type CachedCharts = {
+  readonly at: number;
+  readonly lines: ReadonlyMap<string, GateLine['points']>;
+};
 
 const QUERY_INTERVAL_MS = 5_000;
 const TIME_BEFORE_ROLLOUT_MS = 60_000;
 const POINTS_PER_CHART = 60;
-const NO_CHARTS: ReadonlyMap<string, GateLine> = new Map();
 
 /**
  * Queries Prometheus through the API server, with the user's rights. The charts of the last rollout
@@ -41,7 +43,16 @@ export function createGateLines(kube: Kube) {
 
   return {
     /** The charts by gate name. A gate is missing if the CLI cannot reach its Prometheus. */
-    of: ({ metadata }: ReloadPolicy) => chartsByPolicyUid.get(metadata.uid)?.lines ?? NO_CHARTS,
+    of: ({ metadata, spec }: ReloadPolicy): ReadonlyMap<string, GateLine> => {
+      // A new limit may end the rollout before the next query.
+      const charts = (spec.gates.metrics ?? []).flatMap(({ name, min, max }) => {
+        const points = chartsByPolicyUid.get(metadata.uid)?.lines.get(name);
+        return points
+          ? [[name, { min: readDecimal(min), max: readDecimal(max), points }] as const]
+          : [];
+      });
+      return new Map(charts);
+    },
     /** Runs the queries that are due. Returns true if a chart was fetched. */
     read: async (targets: readonly Target[], now: number): Promise<boolean> => {
       const isDue = ({ policy: { metadata, status } }: Target) =>
@@ -65,10 +76,9 @@ async function fetchCharts(kube: Kube, target: Target, now: number): Promise<Cac
   return { at: now, lines: new Map(lines.filter((line) => line !== null)) };
 }
 
-/** Returns the gate's name and its chart, or null if the CLI cannot query it. */
+/** Returns the gate's name and its points, or null if the CLI cannot query it. */
 async function queryLine(kube: Kube, spec: MetricsSpec, target: Target, now: number) {
   const { prometheus } = spec;
-  const [min, max] = [readDecimal(spec.min), readDecimal(spec.max)];
   if (prometheus?.query === undefined) return null;
   // The CLI reads no Secret.
   const mayNeedSecret = sendsSecret(prometheus) || prometheus.headers !== undefined;
@@ -81,7 +91,7 @@ async function queryLine(kube: Kube, spec: MetricsSpec, target: Target, now: num
   // If the query fails, the page shows only the verdict.
   const body = await getFromService(kube, url).catch(() => null);
   if (body === null) return null;
-  return [spec.name, { min, max, points: parsePoints(body, max !== null) }] as const;
+  return [spec.name, parsePoints(body, readDecimal(spec.max) !== null)] as const;
 }
 
 /** Fills the query's placeholders for pods. The other placeholders get dummy values. */
