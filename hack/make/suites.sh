@@ -232,7 +232,7 @@ part_bench() { exec hack/bench/run.sh; }
 
 # The stories share the cluster dash. The test with two clusters stops the API server of dash-eu.
 part_dashboard() {
-  local tests=test/third-party/dashboard
+  local folder=test/third-party/dashboard
   hack/make/chromium.sh
   begin_tests
   trade_memory_for_cpu
@@ -240,9 +240,9 @@ part_dashboard() {
   start_job install install_patient_operator dash-eu
   (install_patient_operator dash)
   finish_job install
-  OTHER_KUBECONFIG=$KUBECONFIG KUBECONFIG=$(kubeconfig dash-eu) CLUSTER=dash-eu \
-    start_job others node_test --test-concurrency=2 "$tests/two-clusters.test.ts" "$tests/page*.test.ts"
-  OPERATOR=shared side_by_side 4 "$tests"/real-*.test.ts || failed=1
+  OTHER_KUBECONFIG=$(kubeconfig dash) KUBECONFIG=$(kubeconfig dash-eu) CLUSTER=dash-eu \
+    start_job others node_test --test-concurrency=2 "$folder/two-clusters.test.ts" "$folder/page*.test.ts"
+  OPERATOR=shared side_by_side 4 "$folder"/real-*.test.ts || failed=1
   finish_job others || failed=1
 }
 install_patient_operator() {
