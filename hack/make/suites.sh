@@ -230,17 +230,17 @@ part_soak() {
 
 part_bench() { exec hack/bench/run.sh; }
 
-# The stories share the cluster dash. The test with two clusters stops the API server of dash-eu.
+# The stories share the cluster dash. The test with two clusters stops the API server of dasheu.
 part_dashboard() {
   local folder=test/third-party/dashboard
   hack/make/chromium.sh
   begin_tests
   trade_memory_for_cpu
-  cluster_fresh dash dash-eu
-  start_job install install_patient_operator dash-eu
+  cluster_fresh dash dasheu
+  start_job install install_patient_operator dasheu
   (install_patient_operator dash)
   finish_job install
-  OTHER_KUBECONFIG=$(kubeconfig dash) KUBECONFIG=$(kubeconfig dash-eu) CLUSTER=dash-eu \
+  OTHER_KUBECONFIG=$(kubeconfig dash) KUBECONFIG=$(kubeconfig dasheu) CLUSTER=dasheu \
     start_job others node_test --test-concurrency=2 "$folder/two-clusters.test.ts" "$folder/page*.test.ts"
   OPERATOR=shared side_by_side 4 "$folder"/real-*.test.ts || failed=1
   finish_job others || failed=1
