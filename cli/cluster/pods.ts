@@ -3,6 +3,7 @@
 // immutable copies of one revision's sources.
 
 import { text } from 'node:stream/consumers';
+import { confirmsEdits } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { alwaysReplacesPods, sidecarOf } from '../../lib/inject/claim.ts';
 import { type Kube, PODS, pathOf } from '../../lib/kube/client.ts';
@@ -152,6 +153,13 @@ export function withReports(
 ): readonly ObservedPod[] {
   const isManaged = managedBy(policy);
   const isOfRollout = matchRollout(policy);
+  const confirms = confirmsEdits(policy.spec.handle);
+  // A sidecar does not know its command, and logs `Confirmed` even for `kill -HUP 1`.
+  const checkProof = (report: ObservedPod['report']): ObservedPod['report'] => {
+    if (confirms || report instanceof Problem || report?.running?.proof !== 'Confirmed')
+      return report;
+    return { ...report, running: { ...report.running, proof: 'Delivered' } };
+  };
   return pods.map((pod) => ({
     name: pod.name,
     managed: isManaged(pod),
@@ -159,7 +167,7 @@ export function withReports(
     failure: pod.trouble?.cause === 'outside' ? undefined : pod.trouble?.message,
     report: alwaysReplacesPods(policy)
       ? reportFromPin(pod, policy, isOfRollout(pod))
-      : (loggedBy(pod) ?? null),
+      : checkProof(loggedBy(pod) ?? null),
     isOfRollout: isOfRollout(pod),
   }));
 }

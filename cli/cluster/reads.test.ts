@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { type RawPod, stripPod } from '../../lib/workloads/pods.ts';
 import { aPolicy, healthy, rolling } from '../testing/objects.ts';
+import { withReports } from './pods.ts';
 import { describeChangedFile, warnOfReads } from './reads.ts';
+import { EMPTY_REPORT } from './sidecar-log.ts';
 
 const FILE = { kind: 'ConfigMap', name: 'web-config', key: 'main.conf' } as const;
 const UNREAD = { ...FILE, read: 0, unread: 3, unknown: 0 };
@@ -31,3 +34,15 @@ test('a changed file is shown with the pods that have read it', () =>
     describeChangedFile({ ...UNREAD, read: 1 }),
     'main.conf of ConfigMap web-config: read by 1 pod, not read by 3 pods',
   ));
+
+for (const [command, proof] of [
+  ['kill -HUP 1', 'Delivered'],
+  ['rndc reload', 'Confirmed'],
+] as const)
+  test(`a pod is shown as ${proof} after the command ${command} has passed`, () => {
+    const handle = { exec: { container: 'app', command: command.split(' ') } };
+    const pod = stripPod({ metadata: { name: 'web-1' } } as RawPod);
+    const logged = { ...EMPTY_REPORT, running: { revision: 'r2', proof: 'Confirmed' } };
+    const [shown] = withReports(aPolicy(healthy, 'web', { handle }), [pod], () => logged);
+    assert.deepEqual(shown?.report, { ...logged, running: { revision: 'r2', proof } });
+  });
