@@ -71,7 +71,7 @@ export function offeredActions(input: OfferInput): readonly OfferedAction[] {
   const pauseOrResume = isRolloutPaused(policy) ? 'resume' : 'pause';
   const names = ['approve', pauseOrResume, 'promote', 'abort', 'retry', 'undo'] as const;
   const requests = names.map((name) => {
-    const { args, effect, refusal, target } = previewAction(name, policy, reloads);
+    const { args, effect, refusal, target } = previewAction(name, policy, reloads, { isFrozen });
     return offer('create reloadrequests', {
       args,
       effect,
