@@ -393,9 +393,10 @@ function hasSucceededOnAllPods(fake: FakeCluster, before: Progress, after: Progr
   return after.outcome === 'Succeeded' && servesOnlyCandidate && isUp && before.failed === null;
 }
 
+/** A pod whose app has not started serves nothing that a gate could compare. */
 function isOnAllPods(situation: Situation, progress: Progress): boolean {
   const view = viewOf(situation, progress);
-  return view.pods.every((pod) => runsCandidate(pod, view));
+  return view.pods.every((pod) => pod.phase === 'booting' || runsCandidate(pod, view));
 }
 
 function hasReason({ reasons }: Progress, code: string): boolean {
