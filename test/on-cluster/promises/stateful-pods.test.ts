@@ -1,6 +1,7 @@
 /** Unasked, no serving pod that holds state is replaced (I29). Nor is a pod for an unread key. */
 
 import assert from 'node:assert/strict';
+import { plugin } from '../../support/plugin.ts';
 import { configOf, createShop, servingTemplate, workloadOf } from '../../support/shop.ts';
 import { story } from '../../support/story.ts';
 
@@ -18,6 +19,33 @@ story("a StatefulSet's pods get an edit of their files, and stay", async (stage)
   await shop.answers('blue 2', 'blue 2');
   assert.equal(shop.seen.size, 2);
 });
+
+story(
+  'wait is not green while pods lack the edit of a variable that is read live',
+  async (stage) => {
+    const shop = await createShop(stage);
+    const { metadata, spec } = servingTemplate('blue');
+    const envFrom = [{ configMapRef: { name: 'env' } }];
+    const containers = spec.containers.map((it) => ({ ...it, envFrom }));
+    const more = { template: { metadata, spec: { ...spec, containers } } };
+    const workload = (replicas: number) =>
+      workloadOf('web', { kind: 'StatefulSet', replicas, more });
+    const wait = () => plugin(['wait', 'statefulset-web', '-n', stage.namespace]);
+    await shop.protect();
+    await shop.apply(configOf('web', '1'), configOf('env', '1'), workload(0));
+    await shop.wait('a status', () => shop.status('statefulset-web').stableRevision !== undefined);
+    await shop.apply(workload(1));
+    await shop.answers('blue 1');
+    assert.equal((await wait()).status, 0);
+
+    await shop.apply(configOf('env', '2'));
+    const { status, stdout } = await wait();
+    assert.equal(status, 3, stdout);
+    assert.match(stdout, /have not loaded the last edit of ConfigMap env/);
+    await shop.apply(configOf('env', '1'));
+    assert.equal((await wait()).status, 0);
+  },
+);
 
 story('a key that no container reads replaces no pod', async (stage) => {
   const shop = await createShop(stage);
