@@ -10,6 +10,7 @@ import { isSlowToCompile } from '../../../crds/re2.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Measure } from '../../model/situation.ts';
 import type { GateContext } from '../gate.ts';
+import type { KnownCauses } from './excuses.ts';
 import type { Finding } from './judge-comparison.ts';
 import { chooseGroups, type Group } from './pods/choose-pods.ts';
 import { createPodReader, type ReaderContext, STALE_SECONDS } from './pods/pod-reader.ts';
@@ -52,6 +53,8 @@ export function createBaselines(
   const byOwner = new Map<string, Baseline>();
   /** By workload: the last rollout in which a pod on the candidate had work. */
   const lastBusyRollout = new Map<string, number>();
+  /** By workload: what explained the errors of the last first wave. */
+  const lastCauses = new Map<string, { rollout: number; causes: KnownCauses }>();
 
   return {
     reader,
@@ -86,6 +89,16 @@ export function createBaselines(
     /** Records that the candidate is able to do work, if one of these pods was busy. */
     noteWork: (owner: string, rollout: number, canaries: readonly Sample[]): void => {
       if (canaries.some(hasWork)) lastBusyRollout.set(owner, rollout);
+    },
+
+    noteCauses: (owner: string, rollout: number, causes: KnownCauses): void => {
+      lastCauses.set(owner, { rollout, causes });
+    },
+
+    /** The first wave judges its own errors, so this is only for later waves. */
+    knownCauses: (owner: string, { rollout, wave }: Measure): KnownCauses | undefined => {
+      const last = lastCauses.get(owner);
+      return wave > 0 && last?.rollout === rollout ? last.causes : undefined;
     },
 
     /**

@@ -7,6 +7,7 @@ import type { ComparisonVerdict, Measure, SignalSource } from '../../model/situa
 import { notJudged } from '../gate.ts';
 import type { Baselines } from './baselines.ts';
 import { AFTER_WARM_UP, addRound, type Comparison, NEW_COMPARISON } from './comparison.ts';
+import { findKnownCauses } from './excuses.ts';
 import { findFault, findWorst, judgeComparison, judgeReturn } from './judge-comparison.ts';
 import { type ChosenPod, podsIn, type Workload } from './pods/choose-pods.ts';
 import type { Scope } from './pods/pod-reader.ts';
@@ -121,6 +122,8 @@ async function compareWithStable(
 
   if (measure.isAfterRollback) return judgeRecovery(history.withStable);
 
+  if (measure.wave === 0)
+    baselines.noteCauses(canary.owner, measure.rollout, findKnownCauses(history.withStable));
   const isFailingGrossly = history.withStable.streaks.some((streak) => streak.signal.isFailure);
   if (isFailingGrossly) history.start ??= await reader.readStart(stable, scope);
   const circumstances = {
@@ -128,7 +131,7 @@ async function compareWithStable(
     stable: namesOf(stable),
     start: history.start,
     isLastTry: measure.isLastTry,
-    mayRevoke: measure.secretChange === 'Delivered',
+    ...describeBackground(canary.owner, round),
   };
   const verdict = judgeComparison(history.withStable, circumstances);
 
@@ -203,9 +206,22 @@ async function compareWithBaseline(
   // After a revocation, the work of the revoked client is missing on purpose.
   const mayBeIdle = isLastTry || isReportOnly || measure.secretChange === 'Delivered';
   const mustWork = !mayBeIdle && baselines.mustWork(canary, rollout);
-  const circumstances = { ...names, start: baseline.start, isLastTry, mustWork };
+  const circumstances = {
+    ...names,
+    ...describeBackground(canary.owner, round),
+    start: baseline.start,
+    isLastTry,
+    mustWork,
+  };
   baseline.blamed = findFault(comparison, circumstances);
   return judgeComparison(comparison, circumstances);
+}
+
+function describeBackground(owner: string, { baselines, measure }: RoundContext) {
+  return {
+    mayRevoke: measure.secretChange === 'Delivered',
+    ...baselines.knownCauses(owner, measure),
+  };
 }
 
 /** A newly chosen pod gives NO_SAMPLE: its first read only records where its counters start. */

@@ -1,6 +1,6 @@
 /**
  * Finds the differences that are worth a report: a few more errors, a higher median latency, or a
- * new log line. Nothing here refuses an edit, or makes a bake longer. This file is pure.
+ * new log line. Nothing here refuses an edit. excuses.ts looks for other causes. This file is pure.
  */
 
 import { combine, countTimed, NO_TALLY, sumValues, type Tally } from './samples/sample.ts';

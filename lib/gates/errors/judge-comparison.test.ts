@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AFTER_WARM_UP, addRound, NEW_COMPARISON } from './comparison.ts';
+import { findKnownCauses } from './excuses.ts';
 import { type Circumstances, judgeComparison } from './judge-comparison.ts';
 import { increase, NO_SAMPLE, type Sample, sumSamples } from './samples/sample.ts';
 import { sampleLog } from './samples/sample-log.ts';
@@ -46,11 +47,15 @@ function judge(
   given: Partial<Circumstances> = {},
   from = AFTER_WARM_UP,
 ) {
+  return judgeComparison(compare(source, intervals, from), { ...SIDES, ...given });
+}
+
+function compare(source: Source, intervals: readonly Interval[], from = NEW_COMPARISON) {
   const rounds = intervals.map(([canaryErrors, canaryRequests, stableErrors, stableRequests]) => ({
     canary: source(canaryErrors, canaryRequests, 10),
     stable: source(stableErrors, stableRequests, 40),
   }));
-  return judgeComparison(rounds.reduce(addRound, from), { ...SIDES, ...given });
+  return rounds.reduce(addRound, from);
 }
 
 for (const [why, source, intervals, state] of [
@@ -458,6 +463,91 @@ for (const [why, source, intervals, finding, message] of [
     assert.match(verdict.message, message);
     assert.equal(verdict.finding, finding);
   });
+
+const SOME: Interval = [2, 40, 0, 160];
+const WARM_UP = [...times(3, [12, 40, 0, 160]), ...times(4, CLEAN)];
+
+for (const [why, source, intervals, given, finding] of [
+  ['a warm-up that has ended', COUNTER, WARM_UP, {}, undefined],
+  [
+    'errors that end after a change of Secrets',
+    COUNTER,
+    WARM_UP,
+    { mayRevoke: true },
+    'MoreErrors',
+  ],
+  [
+    'errors that end because the canary falls silent',
+    ERROR_LINES,
+    [...times(2, [5, 40, 0, 160]), ...times(4, [0, 0, 0, 160])],
+    {},
+    'MoreErrors',
+  ],
+  ['a burst after a warm-up', COUNTER, [...WARM_UP.slice(1), [8, 40, 0, 160]], {}, undefined],
+  ['a scanner', REJECTIONS, times(4, [100, 140, 0, 160]), {}, undefined],
+  ['a route that few requests lose', REJECTIONS, times(4, [3, 40, 0, 160]), {}, 'MoreErrors'],
+  ['one late burst', COUNTER, [...times(6, CLEAN), [40, 40, 0, 160]], BEFORE, undefined],
+  ['errors in a bake of one interval', COUNTER, [[12, 40, 0, 160]], BEFORE, 'MoreErrors'],
+  [
+    'errors that begin late',
+    COUNTER,
+    [...times(6, CLEAN), ...times(5, [8, 40, 0, 160])],
+    BEFORE,
+    'MoreErrors',
+  ],
+  ['11 errors after a clean baseline', COUNTER, times(11, [1, 40, 0, 160]), BEFORE, undefined],
+  ['22 errors after a clean baseline', COUNTER, times(11, SOME), BEFORE, 'MoreErrors'],
+  [
+    'an outage in the last 30 s',
+    COUNTER,
+    [...times(6, CLEAN), ...times(3, [16, 40, 0, 160])],
+    BEFORE,
+    undefined,
+  ],
+  ['a known scanner', REJECTIONS, times(4, [3, 40, 0, 160]), { hasScanner: true }, undefined],
+  [
+    'server errors beside a known scanner',
+    COUNTER,
+    times(4, SOME),
+    { hasScanner: true },
+    'MoreErrors',
+  ],
+  ['rising errors', COUNTER, times(3, [12, 40, 0, 160]), {}, 'MoreErrors'],
+  ['a known warm-up', COUNTER, times(3, [12, 40, 0, 160]), { hasWarmUp: true }, undefined],
+  [
+    'a fault beside a known warm-up',
+    COUNTER,
+    times(8, [12, 40, 0, 160]),
+    { hasWarmUp: true },
+    'MoreErrors',
+  ],
+] satisfies [string, Source, Interval[], Partial<Circumstances>, string | undefined][])
+  test(`${why}: the verdict names the errors, with ${finding ?? 'no finding'}`, () => {
+    const verdict = judge(source, intervals, given);
+    assert.match(verdict.message, /web-7 (failed|had|rejected|answered 404 to) \d+/);
+    assert.equal(verdict.finding, finding);
+  });
+
+for (const [why, source, intervals, causes] of [
+  ['errors at its start', COUNTER, WARM_UP, ['hasWarmUp']],
+  ['a later burst', COUNTER, [CLEAN, ...WARM_UP], []],
+  ['errors all the time', COUNTER, times(7, [12, 40, 0, 160]), []],
+  ['many extra rejections', REJECTIONS, times(4, [100, 140, 0, 160]), ['hasScanner']],
+  ['rejections in place of answers', REJECTIONS, times(4, [3, 40, 0, 160]), []],
+] satisfies [string, Source, Interval[], string[]][])
+  test(`a first canary with ${why} leaves later waves ${causes[0] ?? 'no excuse'}`, () => {
+    const found = Object.entries(findKnownCauses(compare(source, intervals)));
+    assert.deepEqual(
+      found.flatMap(([cause, isFound]) => (isFound ? cause : [])),
+      causes,
+    );
+  });
+
+test('a few more errors than in the baseline make a short bake longer', () => {
+  const stateAfter = (count: number) =>
+    judge(COUNTER, times(count, [12, 40, 0, 160]), BEFORE).state;
+  assert.deepEqual([stateAfter(1), stateAfter(4)], ['rising', 'alike']);
+});
 
 // Each of these has fewer than 30 failures a minute.
 for (const [why, source, intervals, given, state] of [

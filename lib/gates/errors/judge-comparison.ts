@@ -16,6 +16,7 @@ import { notJudged } from '../gate.ts';
 import type { Comparison } from './comparison.ts';
 import { countNewLine, hasHigherMedian, isVisiblyWorse } from './differences.ts';
 import { hasSeenEnough } from './early-pass.ts';
+import { type Background, isExcused, MIN_INTERVALS } from './excuses.ts';
 import { isGross, isSevere, judgeStart, type Streak } from './gross-faults.ts';
 import { judgeQuietFault } from './quiet-faults.ts';
 import { NO_SAMPLE, type Sample } from './samples/sample.ts';
@@ -42,19 +43,18 @@ import {
   sayNoData,
 } from './verdict-words.ts';
 
-export type Circumstances = PodNames & {
-  /** What a pod on stable showed at its own start. */
-  readonly start?: Sample | undefined;
-  /**
-   * A failed edit would get no second try. A streak is then conclusive only if pods on stable are
-   * known to start without the same fault.
-   */
-  readonly isLastTry?: boolean | undefined;
-  /** The canary stands for the whole workload, so no other pod can have taken its work. */
-  readonly mustWork?: boolean;
-  /** The change may revoke a login, and a few failures may be denials in words that we lack. */
-  readonly mayRevoke?: boolean;
-};
+export type Circumstances = PodNames &
+  Background & {
+    /** What a pod on stable showed at its own start. */
+    readonly start?: Sample | undefined;
+    /**
+     * A failed edit would get no second try. A streak is then conclusive only if pods on stable are
+     * known to start without the same fault.
+     */
+    readonly isLastTry?: boolean | undefined;
+    /** The canary stands for the whole workload, so no other pod can have taken its work. */
+    readonly mustWork?: boolean;
+  };
 
 /** The result of one signal, with the counts that it is based on. */
 export type Finding = {
@@ -130,18 +130,29 @@ function judgeWithoutFault(
 /** Reports the most serious difference that is too small or too brief to refuse the edit. */
 function addFinding(
   verdict: ComparisonVerdict,
-  { tests, notes }: Comparison,
-  names: PodNames,
+  comparison: Comparison,
+  names: Circumstances,
 ): ComparisonVerdict {
+  const { tests, notes } = comparison;
   const tolerate = (finding: FindingCode, words: string) => ({
     ...verdict,
     finding,
     message: `tolerated: ${words}`,
   });
-  const worse = tests.filter(hasEnoughData).filter(isVisiblyWorse);
+  const visible = tests.filter(hasEnoughData).filter(isVisiblyWorse);
+  const worse = visible.filter((test) => !isExcused(test, comparison, names));
   const worst = worse.find(({ signal }) => signal.isFailure) ?? worse[0];
-  if (worst !== undefined) return tolerate(findingOf(worst.signal), sayFault(worst, names));
+  if (worst !== undefined) {
+    const reported = tolerate(findingOf(worst.signal), sayFault(worst, names));
+    // `rising` makes a short bake longer, which shows whether the errors last.
+    const isOpen = names.stable === 'before' && worst.intervals.length < MIN_INTERVALS;
+    return isOpen && worst.signal.isFailure ? { ...reported, state: 'rising' } : reported;
+  }
   if (hasHigherMedian(notes)) return tolerate('HigherLatency', sayLatency(notes, names));
+  const [excused] = visible;
+  // The verdict must not say "errors like stable".
+  if (excused !== undefined)
+    return { ...verdict, message: `tolerated: ${sayFault(excused, names)}` };
   const newLines = countNewLine(notes);
   if (newLines === 0) return verdict;
   // A new line may be harmless, so it does not replace other news, such as an idle canary.
@@ -251,15 +262,16 @@ function isHarmlessIdling({ signal, total }: Finding, { mustWork }: Circumstance
 }
 
 export function describeFault(
-  { tests }: Comparison,
+  comparison: Comparison,
   fault: Finding,
-  names: PodNames,
+  names: Circumstances,
 ): ComparisonVerdict {
   const { shape, errors } = fault.total.canary;
   // The wave may still pass: in a dry run, or if the evidence stays too weak.
-  const isChance = fault.state === 'rising' && mayBeChance(fault.signal, fault.total);
-  const isReported = fault.signal.topic !== 'work' && errors >= MIN_ERRORS && !isChance;
-  const test = tests.find(({ signal }) => isSameSignal(signal, fault.signal));
+  const test = comparison.tests.find(({ signal }) => isSameSignal(signal, fault.signal));
+  const hasExcuse = test !== undefined && isExcused(test, comparison, names);
+  const isWeak = fault.state === 'rising' && (hasExcuse || mayBeChance(fault.signal, fault.total));
+  const isReported = fault.signal.topic !== 'work' && errors >= MIN_ERRORS && !isWeak;
   return {
     kind: 'compared',
     state: fault.state,

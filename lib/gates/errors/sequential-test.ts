@@ -100,9 +100,9 @@ function weighCanary({ per }: Signal, { canary, stable }: Counts): number {
  * without errors, that holds for up to six errors. This is Chernoff's bound for a binomial
  * distribution, so it never underrates chance.
  */
-export function mayBeChance(signal: Signal, counts: Counts): boolean {
+export function mayBeChance(signal: Signal, counts: Counts, factor = TOLERATED_FACTOR): boolean {
   const { canary, stable } = counts;
-  const odds = TOLERATED_FACTOR * weighCanary(signal, counts);
+  const odds = factor * weighCanary(signal, counts);
   const all = canary.errors + stable.errors;
   const expected = (all * odds) / (1 + odds);
   if (canary.errors <= expected) return true;

@@ -5,7 +5,13 @@
 
 import { countAnswers } from '../samples/sample.ts';
 import { GOOD, SERVER_ERROR } from '../samples/statuses.ts';
-import { countIn, MIN_REQUESTS_PER_SECOND, type Side, type Signal } from './signal-kind.ts';
+import {
+  type Count,
+  countIn,
+  MIN_REQUESTS_PER_SECOND,
+  type Side,
+  type Signal,
+} from './signal-kind.ts';
 
 export const serverErrors: Signal = {
   verb: 'failed',
@@ -39,6 +45,7 @@ export function rejections(status: string): Signal {
 export const allRejections: Signal = {
   ...serverErrors,
   verb: 'rejected',
+  blamesClient: true,
   minLead: Infinity,
   count: ({ statuses }) => {
     const requests = countAnswers(statuses);
@@ -59,16 +66,24 @@ const MIN_SHARE_OF_STABLE = 0.15;
 /** If stable's rate is unknown, this share of the canary's own responses must be good. */
 const MIN_GOOD_SHARE = 0.05;
 
+function hasExtraClient(canary: Side, stable: Side): boolean {
+  const countBad = ({ statuses }: Side) => {
+    const requests = countAnswers(statuses);
+    return countIn(statuses, requests - (statuses.answers.get(GOOD) ?? 0), requests);
+  };
+  return isExtraTraffic(countBad(canary), countBad(stable));
+}
+
 /**
  * A scanner adds bad requests to the good ones, and a bad edit turns good requests into bad ones.
  * So a canary that has far more traffic than stable, and still serves its users, is not at fault.
  */
-function hasExtraClient(canary: Side, stable: Side): boolean {
-  const totalRate = ({ statuses }: Side) => countAnswers(statuses) / statuses.seconds;
-  const goodRate = ({ statuses }: Side) => (statuses.answers.get(GOOD) ?? 0) / statuses.seconds;
+export function isExtraTraffic(canary: Count, stable: Count): boolean {
+  const totalRate = ({ requests, seconds }: Count) => requests / seconds;
+  const goodRate = ({ requests, errors, seconds }: Count) => (requests - errors) / seconds;
   const isMostlyGood = totalRate(canary) < EXTRA_TRAFFIC_FACTOR * goodRate(canary);
   if (isMostlyGood) return false;
-  const isUsualRateKnown = stable.statuses.seconds > 0;
+  const isUsualRateKnown = stable.seconds > 0;
   if (!isUsualRateKnown)
     return (
       goodRate(canary) >= Math.max(MIN_REQUESTS_PER_SECOND, MIN_GOOD_SHARE * totalRate(canary))
