@@ -27,7 +27,8 @@ export const READING: readonly TimedCommand[] = [
   { args: 'wait healthy' },
   { args: 'wait --release shop' },
   { args: 'init healthy' },
-  { args: 'init --migrate' },
+  // No other tool reloads these apps.
+  { args: 'init --migrate', exitCode: 1 },
   { args: 'off NAMESPACE --dry-run' },
   { args: 'uninstall' },
   { args: 'install --dry-run' },
