@@ -72,7 +72,7 @@ export const diff = clusterCommand(
     usage: 'diff <name|from> [to]',
     summary: 'Show what an edit changed',
     description:
-      'show the edit that is rolling out or has failed, or else the last edit. With two revisions, show their difference. The output has lines of ConfigMaps and pod templates, and for Secrets only key names and sizes',
+      'show the edit that is rolling out or has failed, or else the last edit. With two revisions, show their difference. The output has lines of ConfigMaps and pod templates, and for Secrets only key names and sizes. In a template, a value is hidden if its name or URL marks it as a password',
     example: 'kubectl reload diff web',
   },
   async ({ cluster, args: [from = '', to], screen }) => {

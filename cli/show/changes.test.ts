@@ -135,6 +135,13 @@ test('a line of 1 MiB shows the change and a little of its surroundings', () => 
   assert.match(added, /^.{100,200}«new».{50,150}$/);
 });
 
+test('a line of 1 MiB marks each of 30 changes', () => {
+  const line = (value: string) => `${'{"a":1},'.repeat(4000)}${value},`.repeat(30);
+  const [, added = ''] = marked(line('old'), line('new'));
+  assert.equal(added.match(/«new»/g)?.length, 30);
+  assert.ok(added.length < 10_000);
+});
+
 test('a file of 1 MiB shows only its changed lines, also if there are thousands', () => {
   const file = (step: number) =>
     Array.from({ length: 50_000 }, (_, i) => `key_${i}:\n  on: ${i % step === 0}`).join('\n');
@@ -189,4 +196,35 @@ test('a template diff shows a changed variable, and hides what looks like a pass
   assert.match(text, /^- +value: info\n\+ +value: debug$/m);
   assert.match(text, /^\+ +value: \(hidden value 2\)$/m);
   assert.doesNotMatch(text, /hunter|pod-template-hash/);
+});
+
+for (const text of [
+  '--url=jdbc:postgresql://db/app?password=hunter2',
+  'JAVA_OPTS="-Xmx1g -Ddb.password=hunter2" exec java',
+  '--password=a;hunter2',
+  '{"db":{"password":"a \\" hunter2"}}',
+  'db:\n  password: hunter2',
+  'exec app --password hunter2',
+  'curl -H "Authorization: Bearer hunter2" http://localhost',
+  'postgres://app:a/hunter2@db',
+  'postgres://app:a@hunter2@db',
+  'https://hunter2hunter2hunter2@git.example/repo',
+  'API_KEY_PROD=hunter2',
+])
+  test(`a template diff hides the password in ${JSON.stringify(text)}`, () => {
+    const lines = listTemplateChanges('Deployment web', {}, { args: [text] });
+    assert.doesNotMatch(lines.map((line) => line.text).join('\n'), /hunter2/);
+  });
+
+test('a template diff hides any annotation about a Secret, and shows usual settings', () => {
+  const spec = {
+    image: 'example/auth:1.2',
+    env: [{ name: 'MAX_TOKENS', value: '4096' }],
+    args: ['https://npm.example:8443/@shop/web'],
+    volumes: [{ secret: { secretName: 'db' } }],
+  };
+  const metadata = { annotations: { 'secret-checksum': 'hunter2' } };
+  const lines = listTemplateChanges('Deployment web', {}, { metadata, spec });
+  const hidden = lines.map(({ text }) => text).filter((text) => text.includes('hidden'));
+  assert.deepEqual(hidden, ['+     secret-checksum: (hidden value 1)']);
 });

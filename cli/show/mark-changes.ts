@@ -8,7 +8,8 @@ type Line = readonly DiffPart[];
 
 /** A word, or any other single character. */
 const TOKEN = /(?:(?!\p{DI})[\p{L}\p{N}\p{M}_]){1,64}|[^]/gu;
-const MAX_TOKEN_EDITS = 20;
+/** A search takes time with the square of its edits, so only a long line may have many. */
+const TOKEN_EDITS = { short: 20, long: 200 };
 /** Lines that share less than this are different lines, and get no marks. */
 const MIN_SHARED = 0.3;
 /** Of a long unchanged part, this many characters are shown beside a change. */
@@ -74,7 +75,9 @@ function matchTokens(before: readonly string[], after: readonly string[]): reado
   const removed = before.slice(head, before.length - tail);
   const added = after.slice(head, after.length - tail);
   const isOnePlace = removed.length <= 1 || added.length <= 1;
-  const middle = isOnePlace ? null : matchExactly(removed, added, MAX_TOKEN_EDITS);
+  const { short, long } = TOKEN_EDITS;
+  const maxEdits = Math.min(long, Math.max(short, Math.round(Math.sqrt(removed.length))));
+  const middle = isOnePlace ? null : matchExactly(removed, added, maxEdits);
   return [
     ...(head > 0 ? [{ same: before.slice(0, head) }] : []),
     ...(middle ?? [{ removed, added }]),

@@ -12,9 +12,19 @@ const ADDED_BY_CONTROLLERS: readonly string[] = [
 ];
 
 /** A chart may write a password into a variable, an argument or a URL, and not into a Secret. */
-const SECRET_NAME = /passw|passphrase|pwd|secret|token|credential|auth|(^|[-_.])pass$|key$|dsn$/i;
-const PASSWORD_IN_URL = /(?<=:\/\/[^\s:/@]{0,100}:)[^\s/@]+(?=@)/g;
-const ASSIGNMENT = /(?<![\w.-])([\w.-]{1,100})=("[^"]*"|'[^']*'|[^\s&;]+)/g;
+const SECRET_WORD =
+  /passw|passphrase|pwd|secret|token(?!s)|credential|auth|api[-_]?key|(?:(?<![a-z])pass|key|dsn)(?![\w.-])/i;
+const NAME = String.raw`(?=[\w.-]{0,100}?(?:${SECRET_WORD.source}))[\w.-]{1,100}`;
+/** `name=`, `name: `, `"name":` or `--name `. `auth:1.2` is an image, and `auth:80` an address. */
+const BEFORE_VALUE = String.raw`${NAME}(?:=|["']?: +|["']:)|(?=-)${NAME} +(?!-)`;
+/** Only a secret name matches, so that `--url=db?password=x` does not pass as the value of `--url`. */
+const NAMED_VALUE = new RegExp(
+  String.raw`(?<![\w.-])(${BEFORE_VALUE})("(?:[^"\\]|\\.)*"|'[^']*'|(?:(?:Bearer|Basic) )?\S+)`,
+  'gi',
+);
+/** A password may contain `/` and `@`. A long user name without a password is a token. */
+const LOGIN_IN_URL =
+  /(?<=:\/\/[^\s:/@]{0,100}:)(?!\d+\/)[^\s"]{1,500}(?=@)|(?<=:\/\/)[^\s:/@]{16,500}(?=@)/g;
 
 /** `name` is the heading, such as `Deployment web`. Empty if the templates are equal. */
 export function listTemplateChanges(name: string, from: unknown, to: unknown): DiffLine[] {
@@ -29,13 +39,12 @@ export function listTemplateChanges(name: string, from: unknown, to: unknown): D
   return [{ kind: 'bold', text: `${name}: the pod template changed` }, ...diffTexts(before, after)];
 }
 
-function withoutSecrets(value: unknown, hide: (value: string) => string): unknown {
+/** `field` is the key under which `value` stands. */
+function withoutSecrets(value: unknown, hide: (value: string) => string, field = ''): unknown {
   if (typeof value === 'string')
     return value
-      .replace(PASSWORD_IN_URL, hide)
-      .replace(ASSIGNMENT, (whole, name: string, text: string) =>
-        SECRET_NAME.test(name) ? `${name}=${hide(text)}` : whole,
-      );
+      .replace(NAMED_VALUE, (_, name: string, text: string) => name + hide(text))
+      .replace(LOGIN_IN_URL, hide);
   if (Array.isArray(value))
     return value.map((it: unknown, i) =>
       typeof it === 'string' && isSecretFlag(value[i - 1]) && !it.startsWith('-')
@@ -43,7 +52,7 @@ function withoutSecrets(value: unknown, hide: (value: string) => string): unknow
         : withoutSecrets(it, hide),
     );
   if (value === null || typeof value !== 'object') return value;
-  const isSecretVariable = 'name' in value && SECRET_NAME.test(String(value.name));
+  const isSecretVariable = 'name' in value && SECRET_WORD.test(String(value.name));
   const entries = Object.entries(value).filter(([key]) => !ADDED_BY_CONTROLLERS.includes(key));
   return Object.fromEntries(
     entries
@@ -51,13 +60,13 @@ function withoutSecrets(value: unknown, hide: (value: string) => string): unknow
       .map(([key, it]) => {
         // `checksum/secret` is a plain hash, from which a short password can be guessed.
         const isSecret =
-          key === 'value' ? isSecretVariable : /[/.]/.test(key) && SECRET_NAME.test(key);
-        return [key, isSecret && typeof it === 'string' ? hide(it) : withoutSecrets(it, hide)];
+          field === 'annotations' ? SECRET_WORD.test(key) : key === 'value' && isSecretVariable;
+        return [key, isSecret && typeof it === 'string' ? hide(it) : withoutSecrets(it, hide, key)];
       }),
   );
 }
 
 /** `--password`, whose value is the next argument. */
 function isSecretFlag(argument: unknown): boolean {
-  return typeof argument === 'string' && /^-[\w.-]+$/.test(argument) && SECRET_NAME.test(argument);
+  return typeof argument === 'string' && /^-[\w.-]+$/.test(argument) && SECRET_WORD.test(argument);
 }
