@@ -41,6 +41,13 @@ test('the last edit has the release of its own object, and a restart is not an e
   assert.partialDeepStrictEqual(edits.at(-1), { manager: 'helm', helmRelease: 'store' });
 });
 
+test('an annotation that is no name of a release reaches no command', () => {
+  const annotations = { 'meta.helm.sh/release-name': 'store; touch x #' };
+  const managedFields = [{ manager: 'helm', fieldsV1: { 'f:data': {} } }];
+  const [edit] = listEdits([{ metadata: { annotations, managedFields } }]);
+  assert.deepEqual([edit?.manager, edit?.helmRelease], ['helm', undefined]);
+});
+
 test('a template that came with an edit is undone after the edit is reverted', () => {
   const advice = adviseRevert({
     namespace: 'shop',
@@ -72,6 +79,9 @@ test('after two bad upgrades, the advice names the Helm revision before both', (
 for (const [leftStable, history, serving, why] of [
   [{ at: 5200, manager: 'kubectl-edit' }, HELM_HISTORY, 5, 'the first bad edit was by hand'],
   [{ at: 4200 }, HELM_HISTORY, undefined, 'Helm has pruned revision 3'],
+  [{ at: 3_600_000 }, HELM_HISTORY, undefined, 'a template changed long after the last upgrade'],
+  [{ at: 3_600_000, manager: 'helm' }, HELM_HISTORY, undefined, 'another release made the edit'],
+  [{ at: 3_600_000, manager: 'kubectl-edit' }, HELM_HISTORY, 6, 'a hand edit came an hour later'],
   [undefined, HELM_HISTORY, undefined, 'an older operator has noted no time'],
   [
     { at: 5200 },

@@ -24,6 +24,7 @@ import type { Change } from './advise-revert.ts';
 import { rememberedIn } from './policy-status.ts';
 
 export const HELM_RELEASE = 'meta.helm.sh/release-name';
+const RELEASE_NAME = /^[a-z0-9]([-.a-z0-9]{0,51}[a-z0-9])?$/;
 /** Flux upgrades a release with Helm's library, which writes the same records. */
 export const HELM_MANAGERS: readonly string[] = ['helm', 'helm-controller'];
 
@@ -112,7 +113,8 @@ export function listEdits(objects: readonly ManagedObject[]): readonly Edit[] {
 }
 
 function listEditsOf({ metadata: { managedFields = [], annotations } }: ManagedObject) {
-  const helmRelease = annotations?.[HELM_RELEASE];
+  // Anybody who may edit the object can write this text, and we print it in a command.
+  const helmRelease = RELEASE_NAME.exec(annotations?.[HELM_RELEASE] ?? '')?.[0];
   return managedFields.flatMap(({ manager, time = '', fieldsV1 = {} }) => {
     const isTemplate = 'f:template' in (fieldsV1['f:spec'] ?? {});
     const isContent = ['f:data', 'f:binaryData', 'f:stringData'].some((field) => field in fieldsV1);
@@ -136,7 +138,7 @@ export async function listHelmRevisions(
   release: string,
 ): Promise<readonly HelmRevision[]> {
   // The name comes from an annotation, and must not change the selector.
-  if (!/^[a-z0-9]([-.a-z0-9]{0,51}[a-z0-9])?$/.test(release)) return [];
+  if (!RELEASE_NAME.test(release)) return [];
   const query = { labelSelector: `owner=helm,name=${release}` };
   const list = await kube
     .list<KubeObject>(pathOf(SECRETS, { namespace }), { query, metadataOnly: true })
@@ -156,6 +158,9 @@ export function helmRevisionAt(revisions: readonly HelmRevision[], at: number): 
   return revisions.findLast(({ createdAt }) => createdAt <= at)?.number;
 }
 
+/** Helm applies a revision after its hooks, which get five minutes by default. */
+const HELM_APPLIES_MS = 300_000;
+
 /**
  * The revision that the pods on stable run: the last one before the objects left stable. Revisions
  * 5 and 6 may both have failed their canary, and Helm calls both deployed. Undefined if the records
@@ -167,9 +172,12 @@ export function findServingRevision(
 ): number | undefined {
   if (memory?.leftStable === undefined || memory.leftStable.backAt !== undefined) return undefined;
   const { at, manager = 'helm' } = memory.leftStable;
-  const atThatTime = helmRevisionAt(revisions, at);
+  const atThatTime = revisions.findLast(({ createdAt }) => createdAt <= at);
   if (atThatTime === undefined) return undefined;
-  const serving = HELM_MANAGERS.includes(manager) ? atThatTime - 1 : atThatTime;
+  const isByHelm = HELM_MANAGERS.includes(manager);
+  // `kubectl set env` or another release may have made the change. That revision is then serving.
+  if (isByHelm && at > atThatTime.createdAt + HELM_APPLIES_MS) return undefined;
+  const serving = isByHelm ? atThatTime.number - 1 : atThatTime.number;
   const status = revisions.find(({ number }) => number === serving)?.status;
   return status === 'deployed' || status === 'superseded' ? serving : undefined;
 }
