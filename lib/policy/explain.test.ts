@@ -90,6 +90,11 @@ for (const [changes, what] of [
 ] satisfies [ReloadPolicyStatus, string][])
   test(what, () => assert.equal(show({ ...CRASH, ...changes })[0], what));
 
+test('a failed restart, as for pin, is not called a new pod template', () => {
+  const restart = { ...failed('PodRestarted', 'web-1 restarted', 'r1'), candidateRevision: 'r1' };
+  assert.equal(show(restart)[0], 'Failed, and not rolled back.');
+});
+
 test('a success takes one line, which keeps its caveats and not the figures', () => {
   const text =
     '3 pods stayed Ready for 30s; no gate saw a request; gate errors: 3 requests; latency not judged';

@@ -172,11 +172,8 @@ function sayFailure({ code, reason }: Statement, status: ReloadPolicyStatus): st
   const { candidateRevision, stableRevision, rollout, outcome, quarantined = [] } = status;
   const revision = reason !== null && 'revision' in reason ? reason.revision : undefined;
   const change = revision === stableRevision ? 'the new pod template' : 'the edit';
-  if (candidateRevision !== undefined) {
-    const reach = status.memory?.reach;
-    const count = reach ? ` ${reach.pods} of ${reach.of} pods had ${change} when it failed.` : '';
-    return `Failed, and not rolled back.${count}`;
-  }
+  if (candidateRevision !== undefined)
+    return `Failed, and not rolled back.${sayReachAtFailure(status, change)}`;
   if (stableRevision === undefined) return 'Failed. There is no stable revision to go back to.';
   const failure = quarantined.findLast((it) => it.revision === revision);
   if (failure === undefined) return 'Pods refuse the stable revision.';
@@ -188,6 +185,18 @@ function sayFailure({ code, reason }: Statement, status: ReloadPolicyStatus): st
   return `${isTriedAgain ? 'Rolled back for now.' : OUTCOMES[outcome]} ${reach}`;
 }
 
+/** Empty for a restart, as for `pin`, which brings neither an edit nor a template. */
+function sayReachAtFailure(status: ReloadPolicyStatus, change: string): string {
+  const { candidateRevision, stableRevision, rollout, memory: { reach, progress } = {} } = status;
+  const hasTemplate = progress?.releases?.some((it) => it.rollout === rollout);
+  if (reach === undefined || (candidateRevision === stableRevision && !hasTemplate)) return '';
+  return ` ${sayPods(reach)} had ${change} when it failed.`;
+}
+
+function sayPods({ pods, of }: { readonly pods: number; readonly of: number }): string {
+  return `${pods} of ${of} ${of === 1 ? 'pod' : 'pods'}`;
+}
+
 /** `1 of 3 pods had the edit, for 22s.` The pods of later waves have had it for less time. */
 function sayReach({ waves = [], memory }: ReloadPolicyStatus, change: string, end: number): string {
   const [first] = waves;
@@ -197,8 +206,7 @@ function sayReach({ waves = [], memory }: ReloadPolicyStatus, change: string, en
   const reach = memory?.reach;
   if (reach === undefined)
     return toSentence(`${change} was stopped in wave ${waves.length}, after ${duration}`);
-  const pods = `${reach.pods} of ${reach.of} ${reach.of === 1 ? 'pod' : 'pods'}`;
-  return `${pods} had ${change}, for ${waves.length > 1 ? 'up to ' : ''}${duration}.`;
+  return `${sayPods(reach)} had ${change}, for ${waves.length > 1 ? 'up to ' : ''}${duration}.`;
 }
 
 /** A rollout of the history. Its next step is left out, because that may be long done. */
@@ -214,7 +222,7 @@ export function explainPast({ status = {} }: Reload): Explanation {
   };
 }
 
-/** A Reload has no explanation if it was superseded, or if an older operator wrote it. */
+/** For a Reload without an explanation, as after a rollout that was superseded or reverted. */
 function explainOutcome(outcome: Outcome, message: string): Explanation {
   const clauses = splitClauses(shortenDigests(message));
   if (outcome === 'Succeeded')

@@ -77,6 +77,41 @@ test('a rollout without user actions takes two writes: one creates its record an
   );
 });
 
+for (const [what, phase, reasons] of [
+  ['a revert', 'Healthy', [{ reason: 'UpToDate', revision: 'r1' }]],
+  [
+    'a fix',
+    'Progressing',
+    [{ reason: 'RevisionWaits', revision: 'r3' }, { reason: 'AwaitingQuiet' }],
+  ],
+] as const)
+  test(`a record explains its own failure, also if ${what} came during the rollback`, async () => {
+    const failure = {
+      revision: 'r2',
+      rollout: 3,
+      reason: 'PodRestarted',
+      message: 'web-1 crashed',
+    };
+    const ended = aPolicy({
+      phase,
+      rollout: 3,
+      outcome: 'RolledBack',
+      stableRevision: 'r1',
+      reasons: [...reasons],
+      waves: [{ upTo: '1', pods: 1, openTime: '2026-02-01T00:00:00Z' }],
+      quarantined: [{ ...failure, failureTime: '2026-02-01T00:00:22Z' }],
+      memory: { reach: { pods: 1, of: 3 } },
+    });
+    const shop = aShop();
+    await shop.pass(policy, idle, { progress: rolling });
+    const progress: Progress = { ...rolling, candidate: null, outcome: 'RolledBack', reasons };
+    await shop.pass(ended, rolling, { progress });
+    assert.deepEqual(shop.reloads.get('web-3')?.status?.explanation, {
+      what: 'Rolled back. 1 of 3 pods had the edit, for 22s.',
+      why: 'web-1 crashed',
+    });
+  });
+
 test('a record says which wave waits for approval, until the wave opens', async () => {
   const shop = aShop();
   const waiting: Progress = {

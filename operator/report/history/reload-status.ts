@@ -7,6 +7,7 @@
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../../crds/kind.ts';
 import { DETAILS_MAX, PODS_MAX, type Reload, type ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import type { Outcome } from '../../../crds/rollout.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { Millis, Progress, TargetPod } from '../../../lib/model/situation.ts';
@@ -139,14 +140,10 @@ function finalRecordFields(reload: Reload, transition: Transition): ReloadStatus
 
 /** The app's log is left out: everybody who may read a Reload gets this text. */
 function explanationFields(reload: Reload, policy: ReloadPolicy): ReloadStatus {
-  const { status = {} } = policy;
-  const { outcome, reasons = [] } = status;
-  if (outcome === undefined || outcome === 'Superseded') return {};
-  // After a success, further reasons describe the policy at that moment, and not the rollout.
-  const success = reasons.filter(({ reason }) => reason === 'Succeeded');
-  const own = outcome === 'Succeeded' ? { phase: 'Healthy' as const, reasons: success } : status;
+  const status = narrowToRollout(policy.status ?? {});
+  if (status === null) return {};
   const evidence = { change: recallChange(reload, policy) };
-  const { what, why, next, details } = explain({ ...policy, status: own }, evidence);
+  const { what, why, next, details } = explain({ ...policy, status }, evidence);
   if (what === '') return {};
   const fit = (text: string) => cut(text, MESSAGE_MAX);
   const explanation = {
@@ -156,6 +153,23 @@ function explanationFields(reload: Reload, policy: ReloadPolicy): ReloadStatus {
     ...(details.length > 0 && { details: details.slice(0, DETAILS_MAX).map(fit) }),
   };
   return { explanation };
+}
+
+/**
+ * The status with only the reasons of the rollout that has ended. If the write is repeated, the
+ * policy's reasons may already describe a revert or the next edit. Null if the outcome says all.
+ */
+function narrowToRollout(status: ReloadPolicyStatus): ReloadPolicyStatus | null {
+  const { outcome, rollout, reasons = [], quarantined = [] } = status;
+  if (outcome === undefined || outcome === 'Superseded') return null;
+  if (outcome === 'Succeeded')
+    return { phase: 'Healthy', reasons: reasons.filter(({ reason }) => reason === 'Succeeded') };
+  const failure = quarantined.findLast((it) => it.rollout === rollout);
+  if (failure === undefined) return outcome === 'RollbackFailed' ? status : null;
+  const { reason, revision, message: text } = failure;
+  if (reasons.some((it) => it.reason === reason && it.revision === revision)) return status;
+  // In this phase, an explanation advises no step. The user has taken one already.
+  return { ...status, phase: 'Progressing', reasons: [{ reason, revision, text }] };
 }
 
 function finalConditions(
