@@ -25,3 +25,8 @@ test('U+FFFE and U+FFFF are kept out: SQS refuses a message that has them', () =
   assert.equal(oneLine('a\ufffe\uffffb'), 'a b');
   assert.equal(escaped('a\uffff'), 'a\\u{ffff}');
 });
+
+test('a joiner stays inside a Persian word or an emoji, and nowhere else', () => {
+  for (const word of ['می\u200cروم', '👩🏽\u200d💻']) assert.equal(oneLine(word), word);
+  assert.equal(oneLine('ad\u200dmin می\u200c\u202eروم'), 'ad min می روم');
+});

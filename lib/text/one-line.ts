@@ -20,12 +20,19 @@ export function firstLine(text: string, max: number): string {
   return cut(escaped(line.split(/\r?\n/, 1)[0] ?? ''), max);
 }
 
+/** A joiner between two such characters is a part of a Persian word, or of an emoji. */
+const JOINABLE = String.raw`[[\p{L}\p{M}\p{Emoji}]--\p{ASCII}]`;
+const CONTROLS = new RegExp(
+  String.raw`(?![\u200c\u200d](?<=${JOINABLE}.)${JOINABLE})[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{NChar}]+`,
+  'gv',
+);
+
 /**
  * Joins untrusted text into one line. Control characters become spaces. So do noncharacters, such
  * as U+FFFF, which SQS refuses.
  */
 export function oneLine(text: string): string {
-  return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{NChar}]+/gu, ' ').trim();
+  return text.replace(CONTROLS, ' ').trim();
 }
 
 /**
