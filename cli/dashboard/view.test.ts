@@ -30,6 +30,12 @@ const aTargetPod = (name: string, report: ObservedPod['report']): ObservedPod =>
   report,
 });
 
+test('the cause of a running rollout names its Helm revision, as the terminal does', () => {
+  const reloads = [aReload(7, { changedBy: 'helm', helm: { release: 'shop', revision: 5 } })];
+  const { begun } = policyView({ policy: aPolicy(rolling), reloads, pods: [] });
+  assert.match(begun ?? '', / \(Helm revision 5 of shop\)$/);
+});
+
 test('each pod has its revision, and one that refused says why', () => {
   const targetPods = [
     aTargetPod('web-a', parseSidecarLog(aLog(CANDIDATE, '7.1'))),

@@ -17,7 +17,7 @@ import { findWaveToApprove } from '../actions/request.ts';
 import { describeWarnings, rolloutsOf } from '../cluster/objects.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
 import { EMPTY_REPORT } from '../cluster/sidecar-log.ts';
-import { describeRollout, withEditor } from '../show/history.ts';
+import { describeRollout, withOrigin } from '../show/history.ts';
 import { describePod } from '../show/policy-tree.ts';
 import type { GateLine } from './gate-lines.ts';
 import { type GateView, gateViews } from './gate-views.ts';
@@ -164,7 +164,7 @@ function findFailedRevision({ quarantined = [], rollout }: ReloadPolicyStatus): 
 
 function describeCause(status: ReloadPolicyStatus, reload: Reload | undefined): string {
   const cause = sayStart(rememberedIn(status).startedBy);
-  return oneLine(withEditor(cause, reload?.spec.changedBy));
+  return oneLine(withOrigin(cause, reload?.spec));
 }
 
 function findState(status: ReloadPolicyStatus): PolicyView['state'] {

@@ -49,14 +49,14 @@ export function renderRollouts(
 
 /** What a recorded rollout changed, its cause, and its origin. */
 export function describeRollout(spec: Reload['spec']): string {
-  const origin = describeOrigin({ spec });
-  const cause = origin ? `${spec.reason} (${origin})` : spec.reason;
+  const cause = withOrigin(spec.reason, spec);
   return spec.summary ? `${oneLine(spec.summary)}: ${cause}` : cause;
 }
 
-/** Adds the field manager to the cause of a rollout: `the sources changed (by helm)`. */
-export function withEditor(message: string, changedBy: string | undefined): string {
-  return changedBy ? `${message} (by ${changedBy})` : message;
+/** `the sources changed (Helm revision 7 of shop)`. */
+export function withOrigin(cause: string, spec: Reload['spec'] | undefined): string {
+  const origin = spec && describeOrigin({ spec });
+  return origin ? `${cause} (${origin})` : cause;
 }
 
 /**
