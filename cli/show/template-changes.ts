@@ -17,7 +17,7 @@ const SECRET_WORD =
 const NAME = String.raw`(?=[\w.-]{0,100}?(?:${SECRET_WORD.source}))[\w.-]{1,100}`;
 /** `name=`, `name: `, `"name":` or `--name `. `auth:1.2` is an image, and `auth:80` an address. */
 const BEFORE_VALUE = String.raw`${NAME}(?:=|["']?: +|["']:)|(?=-)${NAME} +(?!-)`;
-/** Only a secret name matches, so that `--url=db?password=x` does not pass as the value of `--url`. */
+/** Only a secret name matches, so that the search goes on inside `--url=db?password=x`. */
 const NAMED_VALUE = new RegExp(
   String.raw`(?<![\w.-])(${BEFORE_VALUE})("(?:[^"\\]|\\.)*"|'[^']*'|(?:(?:Bearer|Basic) )?\S+)`,
   'gi',
