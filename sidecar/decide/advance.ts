@@ -15,7 +15,8 @@
  * `enterStep` records a step before its work begins. So after a restart, the work of the recorded
  * step may be done or not, and no later work has begun. A try reloads the app with its files at
  * most once. To keep that true, never go from `fire` or `verify` to an earlier step. Only a handle
- * that is idempotent repeats its `fire`, which then waits for the result of the first.
+ * that is idempotent repeats its `fire`, which then waits for the result of the first. So does
+ * `fileWatch` with a check, whose `fire` is only that check.
  *
  * A try ends in one of four ways:
  * - `endAsApplied` reports success, with a proof: `Confirmed` (the app has reloaded), `Delivered`
@@ -310,8 +311,15 @@ function resumeReload(
   now: number,
 ): Decision {
   const { assign } = currentTry;
-  if (currentTry.step === 'fire' && runnerFor(assign.handle).isIdempotent)
+  const { isIdempotent, reloadsOnSwap } = runnerFor(assign.handle);
+  const mayBeUnchecked = currentTry.step === 'fire' && assign.handle.check !== undefined;
+  if ((currentTry.step === 'fire' && isIdempotent) || (mayBeUnchecked && reloadsOnSwap))
     return enterStep(state, currentTry, now);
+  // An app that was never told may pass `verify.http` on its old config. It starts no new workers.
+  if (mayBeUnchecked && assign.handle.verify?.kind !== 'workers') {
+    const message = 'unknown: the sidecar was restarted during the check or the reload';
+    return failTry(state, currentTry, { message, appReached: true }, now);
+  }
   const isComplete = assign.handle.verify === null && isReloadedBySwap(state.journal, assign);
   if (isComplete) return endAsApplied(state, currentTry, 'Delivered', now);
   // With `resumed`, the step checks the files first and gets a new timeout. If it fails, the
