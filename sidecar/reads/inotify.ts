@@ -14,13 +14,17 @@ export type Inotify = {
    * Returns the watch's ID, or the error. `isOpenARead` also catches an app that maps the file.
    */
   watch(path: string, isOpenARead: boolean): number | 'Missing' | 'Failed';
-  /** The IDs of the watches whose files were read since the last call. */
+  /** The IDs of the watches whose files were read since the last call, and maybe {@link LOST}. */
   drain(): readonly number[];
   close(): void;
 };
 
+/** Linux reports this ID if its queue was full, and it has dropped events. */
+export const LOST = -1;
+
 const IN_ACCESS = 0x1;
 const IN_OPEN = 0x20;
+const IN_Q_OVERFLOW = 0x4000;
 const IN_DONT_FOLLOW = 0x2000000;
 const IN_ONESHOT = 0x80000000;
 const ENOENT = 2;
@@ -50,7 +54,8 @@ export function openInotify(): Inotify | null {
       const ids: number[] = [];
       for (let length = readEvents(); length > 0; length = readEvents())
         for (let at = 0; at < length; at += EVENT_BYTES + events.readUInt32LE(at + 12))
-          if (events.readUInt32LE(at + 4) & (IN_ACCESS | IN_OPEN)) ids.push(events.readInt32LE(at));
+          if (events.readUInt32LE(at + 4) & (IN_ACCESS | IN_OPEN | IN_Q_OVERFLOW))
+            ids.push(events.readInt32LE(at));
       return ids;
     },
     close: () => fs.closeSync(fd),

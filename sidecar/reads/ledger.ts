@@ -21,6 +21,8 @@ export type Ledger = {
   readonly startEndsAt: number | null;
   /** The files of the last swap, and earlier ones that the app has yet to read. */
   readonly changes: Readonly<Record<string, Change>>;
+  /** What the app may have loaded of the files of `startReads` that a swap has deleted. */
+  readonly deleted?: Readonly<Record<string, Loaded>>;
   /** Null once the sidecar has stopped waiting for reads after the last swap. */
   readonly reload: Reload | null;
   /** The files of `startReads` that the app has skipped in a reload, and not read since. */
@@ -29,11 +31,15 @@ export type Ledger = {
   readonly blind: 'atStart' | 'lastTime' | null;
 };
 
-type Change = {
-  readonly at: number;
-  readonly firstAt: number;
+type Loaded = {
   /** The digests of the versions that the app may have loaded. */
   readonly loaded: readonly string[];
+  /** When the file first differed from them. */
+  readonly firstAt: number;
+};
+
+type Change = Loaded & {
+  readonly at: number;
   readonly isRestored: boolean;
   readonly isEarlier: boolean;
   /** When the app read the file. `doubtful` if it may have. */
@@ -82,6 +88,11 @@ export function afterSwap(
   watchMs: number,
 ): Ledger {
   const digests = new Map(from.files.map((file) => [nameOf(file), file.sha256]));
+  const findLoaded = (name: string): Loaded => {
+    const change = ledger.changes[name];
+    const firstAt = change?.read === null ? change.firstAt : now;
+    return ledger.deleted?.[name] ?? { loaded: listLoaded(change, digests.get(name)), firstAt };
+  };
   const followFile = (name: string, sha256: string): Change | undefined => {
     const [before, change] = [digests.get(name), ledger.changes[name]];
     if (before === sha256) {
@@ -89,8 +100,7 @@ export function afterSwap(
       const isStillUnread = change?.read === null && name in ledger.startReads;
       return isStillUnread ? { ...change, isEarlier: true } : undefined;
     }
-    const loaded = listLoaded(change, before);
-    const firstAt = change?.read === null ? change.firstAt : now;
+    const { loaded, firstAt } = findLoaded(name);
     const isRestored = loaded.includes(sha256);
     return { at: now, firstAt, loaded, isRestored, isEarlier: false, read: null };
   };
@@ -98,9 +108,15 @@ export function afterSwap(
     const change = followFile(nameOf(file), file.sha256);
     return change === undefined ? [] : [[nameOf(file), change] as const];
   });
-  const skipped = to.files.map(nameOf).filter((name) => name in ledger.startReads);
+  const present = new Set(to.files.map(nameOf));
+  const readAtStart = Object.keys(ledger.startReads);
+  const skipped = readAtStart.filter((name) => present.has(name));
+  // The rollback of a misspelt key brings back a file that the app is still running.
+  const deleted = Object.fromEntries(
+    readAtStart.filter((name) => !present.has(name)).map((name) => [name, findLoaded(name)]),
+  );
   const reload = { endsAt: now + watchMs, skipped, isTold: false };
-  return { ...ledger, content: to.content, changes: Object.fromEntries(changes), reload };
+  return { ...ledger, content: to.content, changes: Object.fromEntries(changes), deleted, reload };
 }
 
 function listLoaded(change: Change | undefined, inPlace: string | undefined): readonly string[] {

@@ -8,7 +8,7 @@ import { MIN_READ_WATCH_MS } from '../../lib/protocol/reads.ts';
 import { swap } from '../files/swap.ts';
 import { EMPTY_JOURNAL, type Journal } from '../state/journal.ts';
 import { injectedVolumes } from '../testing/volume.ts';
-import { openInotify } from './inotify.ts';
+import { type Inotify, openInotify } from './inotify.ts';
 import { createReadWatcher } from './read-watcher.ts';
 
 const FIRST = { 'main.conf': 'a', hosts: 'a', '404.html': 'a' };
@@ -19,13 +19,15 @@ function aStartedApp(t: TestContext, { alone = [] as string[], hasInotify = true
     { name: 'web', sources: [{ source: 'configmaps/web' }], alone },
   ]);
   const clock = { now: 0 };
-  const instances = new Set<object>();
-  const node = { hasInotify };
+  const instances = new Set<Inotify>();
+  const node = { hasInotify, freeWatches: Infinity };
   const open = () => {
     const inotify = node.hasInotify ? openInotify() : null;
     if (inotify === null) return null;
     instances.add(inotify);
-    return { ...inotify, close: () => instances.delete(inotify) && inotify.close() };
+    const watch: Inotify['watch'] = (...args) =>
+      node.freeWatches-- > 0 ? inotify.watch(...args) : 'Failed';
+    return { ...inotify, watch, close: () => instances.delete(inotify) && inotify.close() };
   };
   const onChange = t.mock.fn();
   const create = () =>
@@ -58,8 +60,8 @@ function aStartedApp(t: TestContext, { alone = [] as string[], hasInotify = true
     instances,
     onChange,
     watcher: () => watcher,
-    edit(texts: Record<string, string>): void {
-      onDisk = volumes.put('r', { 'configmaps/web': { ...FIRST, ...texts } });
+    edit(texts: Record<string, string>, others: Record<string, string> = FIRST): void {
+      onDisk = volumes.put('r', { 'configmaps/web': { ...others, ...texts } });
       watcher.swap(onDisk);
     },
     swapAgain: () => watcher.swap(onDisk),
@@ -237,4 +239,56 @@ test('a read is announced, even if another caller has asked for the report first
   assert.deepEqual([app.states(), app.instances.size], [['hosts Read'], 0]);
   await setImmediate();
   assert.notEqual(app.onChange.mock.callCount(), 0);
+});
+
+test('a deleted key that comes back is unread only if its content differs', (t) => {
+  const app = aReadyApp(t);
+  app.edit({ 'mian.conf': 'a' }, {});
+  app.edit({ 'mian.conf': 'b' }, {});
+  assert.deepEqual(app.states(), ['mian.conf Unknown']);
+  app.edit({ hosts: 'b' });
+  assert.deepEqual(app.states(), ['404.html Unknown', 'hosts Unread', 'main.conf Restored']);
+});
+
+test('an unread edit stays unread if its key is deleted and comes back', (t) => {
+  const app = aReadyApp(t);
+  app.edit({ hosts: 'b' });
+  app.edit({ 'main.conf': 'a', '404.html': 'a' }, {});
+  app.edit({ hosts: 'b' });
+  assert.deepEqual(app.states(), ['hosts Unread']);
+});
+
+test("the sidecar's own reads do not count if its swap fails", (t) => {
+  const app = aReadyApp(t);
+  app.edit({ 'main.conf': 'b' });
+  fs.rmSync(app.pathOf('hosts'));
+  fs.mkdirSync(app.pathOf('hosts'));
+  assert.throws(app.swapAgain, /is in the place of "hosts"/);
+  assert.deepEqual(app.states(), ['main.conf Unread']);
+  app.read('main.conf');
+  assert.deepEqual(app.states(), ['main.conf Read']);
+});
+
+test('a read that a full event queue has lost leaves no file unread', (t) => {
+  const app = aReadyApp(t);
+  app.edit({ hosts: 'b' });
+  const [inotify = assert.fail('no instance')] = app.instances;
+  const other = fs.realpathSync(app.pathOf('404.html'));
+  const queueLength = Number(fs.readFileSync('/proc/sys/fs/inotify/max_queued_events', 'utf8'));
+  // Each read causes two events, because it also ends the watch.
+  for (let events = 0; events <= queueLength; events += 2) {
+    inotify.watch(other, true);
+    fs.closeSync(fs.openSync(other, 'r'));
+  }
+  app.read('hosts');
+  assert.deepEqual(app.states(), ['hosts Unknown']);
+});
+
+test("a sidecar that runs out of watches gives all of them back to the node's apps", (t) => {
+  const app = aReadyApp(t);
+  app.node.freeWatches = 1;
+  app.edit({ 'main.conf': 'b', hosts: 'b' });
+  assert.equal(app.instances.size, 0);
+  assert.deepEqual(app.states(), ['hosts Unknown', 'main.conf Unknown']);
+  assert.equal(app.report().isBlind, true);
 });

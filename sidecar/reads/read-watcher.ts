@@ -18,7 +18,7 @@ import {
   type Journal,
   storedRevisions,
 } from '../state/journal.ts';
-import { type Inotify, openInotify } from './inotify.ts';
+import { type Inotify, LOST, openInotify } from './inotify.ts';
 import {
   afterFire,
   afterReads,
@@ -76,12 +76,11 @@ export function createReadWatcher(dependencies: Dependencies) {
     if (ledger !== before) queueMicrotask(onChange);
   };
   const takeReads = (): void => {
-    const [names, since] = [watches.drain(), drainedAt];
+    const [{ read, maybeRead }, since] = [watches.drain(), drainedAt];
     drainedAt = now();
-    if (commands.ignored === 0)
-      announce((it) =>
-        afterReads(it, names, commands.doubtful > 0 ? 'doubtful' : drainedAt, since),
-      );
+    if (commands.ignored > 0) return;
+    announce((it) => afterReads(it, read, commands.doubtful > 0 ? 'doubtful' : drainedAt, since));
+    announce((it) => afterReads(it, maybeRead, 'doubtful'));
   };
   const watchAwaited = (): void => {
     if (ledger === null || shown === null) return;
@@ -159,10 +158,17 @@ export function createReadWatcher(dependencies: Dependencies) {
     /** Swaps the files. The watches are in place before the app can see the new ones. */
     swap: (onDisk: DiskRevision): void => {
       takeReads();
-      swap(folders, onDisk, () => ledger && show(onDisk));
-      // The swap may have created files in a folder that is mounted by subPath.
-      watchAwaited();
-      save();
+      try {
+        swap(folders, onDisk, () => ledger && show(onDisk));
+      } catch (error) {
+        // The swap may have read the files before it failed.
+        watches.forget();
+        throw error;
+      } finally {
+        // The swap may have created files in a folder that is mounted by subPath.
+        watchAwaited();
+        save();
+      }
     },
     /** The app was told to reload. */
     noteFired: (isBySwap: boolean): void => note((it) => afterFire(it, isBySwap)),
@@ -198,37 +204,44 @@ export function createReadWatcher(dependencies: Dependencies) {
 function createWatches(folders: Folders, open: () => Inotify | null, poll: () => void) {
   let instance: { readonly inotify: Inotify; readonly timer: NodeJS.Timeout } | null = null;
   const names = new Map<number, string>();
+  const close = (): void => {
+    clearInterval(instance?.timer);
+    instance?.inotify.close();
+    instance = null;
+    names.clear();
+  };
   return {
     /** Watching a file twice has no effect. Returns the files whose reads would be missed. */
     add(onDisk: DiskRevision, isWanted: (name: string) => boolean) {
       const wanted = listAppPaths(folders, onDisk).filter(({ file }) => isWanted(nameOf(file)));
-      const inotify = instance?.inotify ?? open();
-      if (inotify === null)
+      const giveUp = () => {
+        close();
         return { unwatched: wanted.map(({ file }) => nameOf(file)), isBlind: true };
+      };
+      const inotify = instance?.inotify ?? open();
+      if (inotify === null) return giveUp();
       instance ??= { inotify, timer: setInterval(poll, POLL_MS).unref() };
       const unwatched: string[] = [];
-      let isBlind = false;
       for (const { file, path: appPath, isSubPath } of wanted) {
         // The kubelet opens a subPath to mount it, and the sidecar to write it.
         const id = inotify.watch(appPath, !isSubPath);
+        // All processes of a user share the watches, and the app may need one to reload.
+        if (id === 'Failed') return giveUp();
         if (typeof id === 'number') names.set(id, nameOf(file));
-        isBlind ||= id === 'Failed';
         // Linux reports no read of zero bytes.
-        if (id === 'Failed' || (isSubPath && file.bytes === 0)) unwatched.push(nameOf(file));
+        if (isSubPath && file.bytes === 0) unwatched.push(nameOf(file));
       }
-      return { unwatched, isBlind };
+      return { unwatched, isBlind: false };
     },
-    drain: (): readonly string[] =>
-      instance?.inotify.drain().flatMap((id) => names.get(id) ?? []) ?? [],
+    drain() {
+      const ids = instance?.inotify.drain() ?? [];
+      const maybeRead = ids.includes(LOST) ? [...names.values()] : [];
+      return { read: ids.flatMap((id) => names.get(id) ?? []), maybeRead };
+    },
     forget(): void {
       instance?.inotify.drain();
       names.clear();
     },
-    close(): void {
-      clearInterval(instance?.timer);
-      instance?.inotify.close();
-      instance = null;
-      names.clear();
-    },
+    close,
   };
 }
