@@ -1,8 +1,8 @@
 /**
  * Tells whether a command's last step only sends a signal, as in `dnsmasq --test && kill -HUP 1` or
  * `nginx -s reload`. Its exit code then says that the process exists, and nothing about the reload.
- * A request whose answer does not reach the exit code counts as a signal, too. A script in a file
- * cannot be seen from here.
+ * A request whose answer does not reach the exit code counts as a signal, too, as in
+ * `rndc reload || true`. A script in a file cannot be seen from here.
  */
 
 /** Each row has the names of programs, and the arguments with which they only send a signal. */
@@ -66,8 +66,30 @@ function findLastStep(words: readonly string[]): readonly string[] {
   const flag = words.findIndex((it, i) => i > start && /^-[a-z]+$/.test(it) && it.includes('c'));
   if (!SHELLS.has(program) || flag === -1) return words.slice(start);
   const script = words.slice(flag + 1).find((it) => !it.startsWith('-')) ?? '';
-  const steps = splitSteps(script).map(findLastStep);
-  return steps.findLast(({ length }) => length > 0) ?? [];
+  const steps = splitSteps(script);
+  const found = steps.map((step) => findLastStep(step.words));
+  const last = found.findLastIndex(({ length }) => length > 0);
+  if (last === -1) return [];
+  const options = [words.slice(start, flag + 1), ...found.filter(([name]) => name === 'set')];
+  return hidesFailure(steps.slice(last), options.flat().join(' ')) ? [] : (found[last] ?? []);
+}
+
+/** `end` is the operator after the step, such as `&&`, with any line breaks and brackets. */
+type Step = { readonly words: string[]; end: string };
+
+const NEVER_FAILS = /^(?::|true|echo|printf|sleep|date|tee|logger|exit 0)(?: |$)/;
+
+/** Whether the script exits with 0 if the first of these steps fails. The others are neutral. */
+function hidesFailure(steps: readonly Step[], shellOptions: string): boolean {
+  // A later `exit $?` or `fi` may pass the failure on.
+  if (!steps.slice(1).every(({ words }) => NEVER_FAILS.test(words.join(' ')))) return false;
+  const exitsOnFailure = / -[a-z]*e|errexit/.test(shellOptions);
+  return steps.some(({ end }, i) => {
+    const operator = end.replace(/[^&|]/g, '');
+    if (operator === '|') return i === 0 && !shellOptions.includes('pipefail');
+    if (operator === '') return i < steps.length - 1 && !exitsOnFailure;
+    return operator !== '&&';
+  });
 }
 
 function baseName(word: string): string {
@@ -77,18 +99,20 @@ function baseName(word: string): string {
 /** An escape, a quote, a comment, the start of a substitution, a redirection, or one character. */
 const TOKEN = /\\.|'[^']*'|"(?:\\.|[^"\\])*"|`[^`]*`|(?<![^\s;])#[^\n]*|\$\(|[<>]&|&>|./gs;
 
-/** Returns the words of each step of a shell script, without its `$(…)`. */
-function splitSteps(script: string): readonly (readonly string[])[] {
-  const steps: string[][] = [[]];
+/** Returns the steps of a shell script, without their `$(…)`. */
+function splitSteps(script: string): readonly Step[] {
+  const steps: Step[] = [];
   let word = '';
   let depth = 0;
   for (const [token] of `${script}\n`.matchAll(TOKEN)) {
     if (token === '$(' || (token === '(' && depth > 0)) depth += 1;
     else if (depth > 0) depth -= token === ')' ? 1 : 0;
     else if (/^(?:[\s;&|()]|\\\n)$/.test(token)) {
-      if (word !== '') steps.at(-1)?.push(word);
+      if (word !== '' && steps.at(-1)?.end !== '') steps.push({ words: [], end: '' });
+      const step = steps.at(-1);
+      if (word !== '') step?.words.push(word);
       word = '';
-      if (/^[\n;&|()]$/.test(token)) steps.push([]);
+      if (step !== undefined && /^[\n;&|()]$/.test(token)) step.end += token;
     } else if (!/^#./.test(token)) word += token.replace(/^["'\\]|["']$/g, '');
   }
   return steps;
