@@ -68,7 +68,7 @@ test('volume and memory limits grow with the number of files, because each file 
   const limitsWithFiles = (files: number) =>
     limitsFor({ observedGeneration: 1, stableRevision: '0123456789abcdef', memory: { files } });
   assert.deepEqual(limitsWithFiles(350), ['24Mi', '8Mi', '104Mi']);
-  assert.deepEqual(limitsWithFiles(5_000), ['122Mi', '29Mi', '202Mi']);
+  assert.deepEqual(limitsWithFiles(5_000), ['122Mi', '40Mi', '202Mi']);
   assert.deepEqual(
     limitsFor({ observedGeneration: 0 }),
     limitsWithFiles(5_000),

@@ -139,7 +139,7 @@ export function neededVolumeMib(files: readonly { readonly bytes: number }[]): n
 /** The size of the volume that holds the journal: the sidecar's state across restarts. */
 export function journalSizeMib(files: number): number {
   const bytesPerFile = JOURNAL_COPIES * REVISIONS_PER_JOURNAL * LONGEST_ENTRY_BYTES;
-  return JOURNAL_BASE_MIB + extraMib(files, bytesPerFile);
+  return JOURNAL_BASE_MIB + extraMib(files, bytesPerFile + LONGEST_READS_BYTES);
 }
 
 const JOURNAL_BASE_MIB = 8;
@@ -148,6 +148,8 @@ const JOURNAL_COPIES = 2;
 const REVISIONS_PER_JOURNAL = 3;
 /** The longest entry of a file in the journal. */
 const LONGEST_ENTRY_BYTES = 700;
+/** The ledger of the app's reads is in the same volume. It names a file up to four times. */
+const LONGEST_READS_BYTES = 2_500;
 
 /** Up to FEW_FILES files fit into the base size, and need no extra room. */
 function extraMib(files: number, bytesPerFile: number): number {
