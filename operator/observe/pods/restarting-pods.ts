@@ -74,7 +74,7 @@ export function findCanaryTemplates(
 
 /** Converts a pod that gets a new revision by being replaced. */
 export function restartingPod(pod: Pod, input: PodInput): ReplacedPod {
-  const { slot, unpinnable, readySince, begunAt, startupMs = 0, firstReadyAt = null } = pod;
+  const { unpinnable, readySince, begunAt, startupMs = 0, firstReadyAt = null } = pod;
   const workload = findWorkload(pod, input);
   const readyAt = readySince === undefined ? null : readySince + (workload?.minReadyMs ?? 0);
   const exits = pod.containers.reduce((most, it) => Math.max(most, countExits(it)), 0);
@@ -98,7 +98,7 @@ export function restartingPod(pod: Pod, input: PodInput): ReplacedPod {
     asked: null,
     refused: null,
     pin: {
-      isPinned: (slot !== undefined && !lacksSecretPin(pod, input)) || readsNoSource(pod, input),
+      isPinned: hasAllPins(pod, input),
       ...(hasLeftoverPin(pod, input) && { isLeftover: true }),
       ...(needsUnpin(pod, input) && { needsUnpin: true }),
       unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, MESSAGE_MAX),
@@ -115,6 +115,10 @@ export function restartingPod(pod: Pod, input: PodInput): ReplacedPod {
       trouble: convertTrouble(pod),
     },
   };
+}
+
+function hasAllPins(pod: Pod, input: PodInput): boolean {
+  return (pod.slot !== undefined && !lacksSecretPin(pod, input)) || readsNoSource(pod, input);
 }
 
 function convertTrouble(pod: Pod): Pin['trouble'] {
