@@ -7,7 +7,13 @@ import { chooseStep } from './group-steps.ts';
 
 const LATER = 'aa01d2e4b6a83f2a';
 const running = { rollout: 7, candidateRevision: CANDIDATE };
-const done = { rollout: 7, stableRevision: CANDIDATE, outcome: 'Succeeded' } as const;
+const digest = 'a'.repeat(16);
+const revisions = [
+  { name: STABLE, sources: [{ kind: 'ConfigMap' as const, name: 'web', digest }] },
+];
+const done = { rollout: 7, stableRevision: CANDIDATE, outcome: 'Succeeded' as const, revisions };
+const gone = { ...done, revisions: revisions.slice(1) };
+const frozen = { ...done, reasons: [{ reason: 'Frozen', text: 'the namespace shop is frozen' }] };
 const awaiting = { ...running, reasons: [{ reason: 'AwaitingApproval', wave: 2 }] };
 const undone = {
   quarantined: [
@@ -24,6 +30,8 @@ for (const [verb, state, status, expected, why] of [
   ['undo', 'Done', done, `Undo ${STABLE}`, 'takes a finished member back'],
   ['undo', 'Done', { ...done, stableRevision: LATER }, 'skip', 'spares a later edit'],
   ['undo', 'Done', { ...done, sourceRevision: LATER }, 'skip', 'spares a later edit that waits'],
+  ['undo', 'Done', gone, 'blocked', 'promises no revision that is gone'],
+  ['undo', 'Done', frozen, 'blocked', 'promises no old revision during a freeze'],
   ['undo', 'Failed', undone, undefined, 'does not go back twice'],
   ['approve', 'Running', awaiting, 'Approve 7 2', 'opens the wave that waits'],
   ['approve', 'Running', running, undefined, 'opens no wave in advance'],

@@ -6,9 +6,9 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isUnderWay, type SharedChange } from '../../lib/model/fleet.ts';
-import { previousStable, whyNothingToUndo } from '../../lib/policy/undo-target.ts';
 import type { PolicyChange } from '../show/change-address.ts';
 import { isReplaced } from '../show/change-progress.ts';
+import { previewAction } from './preview.ts';
 import { findWaveToApprove, type RequestFields, retryableRevisions } from './request.ts';
 
 export type GroupVerb = 'abort' | 'approve' | 'retry' | 'undo';
@@ -75,11 +75,9 @@ function goBack(policy: ReloadPolicy, change: SharedChange, reloads: readonly Re
   if (candidateRevision !== undefined) return skip('another rollout is under way');
   if (change.source.startsWith('Secret/'))
     return { kind: 'blocked', text: 'a Secret never goes back: write a value that works into it' };
-  const revision = previousStable(policy, reloads);
-  const whyNot = whyNothingToUndo(policy, reloads);
-  if (revision === null || whyNot !== null)
-    return { kind: 'blocked', text: whyNot ?? 'the previous revision is not recorded' };
-  return ask('go back to the previous revision', { action: 'Undo', revision });
+  const { refusal, target } = previewAction('undo', policy, reloads);
+  if (refusal !== null) return { kind: 'blocked', text: refusal };
+  return ask('go back to the previous revision', { action: 'Undo', revision: target.revision });
 }
 
 function ask(text: string, request: RequestFields): GroupStep {

@@ -141,7 +141,7 @@ function isRestart({ spec, status }: Reload): boolean {
  * was rolled back to r2, an undo would go on to r1 and discard the good r2. `reloads` is oldest
  * first.
  */
-export function whyNothingToUndo(
+function whyNothingToUndo(
   { metadata: { name }, status = {} }: ReloadPolicy,
   reloads: readonly Reload[],
 ): string | null {
