@@ -11,7 +11,9 @@ test('the tests run on the Node that is locked for this platform', () => {
   const platform = `-${process.platform}-${process.arch}`;
   assert.equal(
     process.versions.node,
-    Object.entries(versions).find(([name]) => name.endsWith(platform))?.[1],
+    Object.entries(versions).find(
+      ([name]) => name.startsWith('node-') && name.endsWith(platform),
+    )?.[1],
     'run the tests with `make unit`, or one file with `hack/make/npm.sh node --test FILE`',
   );
 });

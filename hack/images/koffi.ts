@@ -25,9 +25,9 @@ export function readKoffi(architecture: string) {
   // npm has installed only the binary of this machine. It checks the other against the lockfile.
   const work = mkdtempSync(join(tmpdir(), 'koffi-'));
   try {
-    writeProject(work);
+    writeProject(work, name);
     const flags = ['--ignore-scripts', '--no-audit', '--os=linux', `--cpu=${arch}`];
-    execFileSync('npm', ['ci', '--prefix', work, '--no-global', '--include=dev', ...flags], {
+    execFileSync('npm', ['ci', '--prefix', work, '--no-global', '--include=optional', ...flags], {
       cwd: work,
       stdio: 'pipe',
     });
@@ -37,14 +37,14 @@ export function readKoffi(architecture: string) {
   }
 }
 
-/** A project that needs only koffi, at the version and with the checksums of our lockfile. */
-function writeProject(folder: string): void {
+/** A project that needs only one package, at the version and with the checksum of our lockfile. */
+function writeProject(folder: string, name: string): void {
   const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')) as {
     packages: Record<string, { version: string }>;
   };
-  const manifest = { devDependencies: { koffi: packages['node_modules/koffi']?.version } };
-  const ofKoffi = Object.entries(packages).filter(([path]) => path.includes('koffi'));
-  const lock = { lockfileVersion: 3, packages: { '': manifest, ...Object.fromEntries(ofKoffi) } };
+  const path = `node_modules/${name}`;
+  const manifest = { optionalDependencies: { [name]: packages[path]?.version } };
+  const lock = { lockfileVersion: 3, packages: { '': manifest, [path]: packages[path] } };
   writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest));
   writeFileSync(join(folder, 'package-lock.json'), JSON.stringify(lock));
 }

@@ -5,7 +5,6 @@
 
 import fs from 'node:fs';
 import { createRequire } from 'node:module';
-import type * as Koffi from 'koffi';
 import { nullIfCode, nullIfFails } from '../files/folder.ts';
 
 export type Inotify = {
@@ -68,14 +67,19 @@ type Libc = {
   readonly errno: () => number;
 };
 
+type Koffi = {
+  load(library: string): { func(declaration: string): (...args: (number | string)[]) => number };
+  errno(): number;
+};
+
 /** koffi never frees a function that it has declared. */
 let loaded: Libc | undefined;
 
-/** koffi's JavaScript only finds this binary, and would cost each pod another 0.7 MB. */
+/** The package `koffi` only finds this binary. It has an install script, and takes 0.7 MB. */
 function loadLibc(): Libc {
   if (loaded !== undefined) return loaded;
   const { name, file } = findKoffi(process.arch);
-  const koffi = createRequire(import.meta.url)(`${name}/${file}`) as typeof Koffi;
+  const koffi = createRequire(import.meta.url)(`${name}/${file}`) as Koffi;
   const libc = koffi.load('libc.so.6');
   loaded = {
     init: libc.func('int inotify_init1(int)'),
