@@ -22,7 +22,12 @@ import { readChange } from '../../lib/policy/last-edit.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
-import { type AppLog, findCauseLine, readFailedLog } from '../../lib/workloads/pod-log.ts';
+import {
+  type AppLog,
+  findCauseLine,
+  findFailedContainer,
+  readFailedLog,
+} from '../../lib/workloads/pod-log.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import { describeError } from '../terminal/outcome.ts';
 import { type Cluster, listAll } from './cluster.ts';
@@ -61,7 +66,7 @@ export async function readExplanation(
   return { ...found, details: [...mountErrors, ...found.details] };
 }
 
-async function readFailure(
+export async function readFailure(
   cluster: Cluster,
   policy: ReloadPolicy,
   pods: readonly Pod[],
@@ -74,19 +79,63 @@ async function readFailure(
       ? null
       : await findReload(cluster, `${name}-${rollout}`).catch(nullIf('Forbidden'));
   const change = await readChange(cluster.kube, policy, reload, pods[0]?.owner);
-  const withoutLog = (...notes: readonly string[]) => {
-    const explanation = explain(policy, { change, isOnPage });
-    return { ...explanation, details: [...explanation.details, ...notes], log: null };
+  const crash = findCrash(policy, pods, rollout);
+  const explainWith = (appLine: string | undefined, notes: readonly string[] = []) => {
+    const explanation = explain(policy, { change, isOnPage, appLine });
+    const { why, details } = explanation;
+    const hasExitCode = [why ?? '', ...details].some((it) => EXIT_CODE.test(it));
+    const exits =
+      crash === null || hasExitCode
+        ? []
+        : [`Container ${crash.container} exited with code ${crash.code}.`];
+    return { ...explanation, details: [...exits, ...details, ...notes] };
   };
+  const withoutLog = (...notes: readonly string[]) => ({
+    ...explainWith(undefined, notes),
+    log: null,
+  });
   if (hidesLog)
     return isCauseInLog(policy)
       ? withoutLog(`To see the app's own error, run kubectl reload get ${name} -n ${namespace}`)
       : withoutLog();
-  const log = await readAppLog(cluster, policy, reload?.status?.log, pods).catch(explainMissingLog);
+  const log = await readAppLog(cluster, policy, reload?.status?.log, pods, crash).catch(
+    explainMissingLog,
+  );
   if (log instanceof Problem)
     return withoutLog(`The app's log is not shown: ${oneLine(log.message)}`);
   const appLine = findCauseLine(log?.lines ?? []);
-  return { ...explain(policy, { change, isOnPage, appLine }), log };
+  return { ...explainWith(appLine), log };
+}
+
+const EXIT_CODE = /exit code \d|exited with code \d/;
+
+type Crash = {
+  readonly pod: Pod;
+  readonly container: string;
+  readonly code: number;
+  readonly at: number;
+};
+
+/**
+ * The exit of a failed pod's container during the rollout. The sidecar reports a crash before the
+ * kubelet does, so the failure's message may lack the exit code.
+ */
+function findCrash(
+  { spec, status = {} }: ReloadPolicy,
+  pods: readonly Pod[],
+  rollout: number | null,
+): Crash | null {
+  const failure = status.quarantined?.findLast((it) => it.rollout === rollout);
+  if (failure === undefined || rollout !== status.rollout) return null;
+  const [first] = rememberedIn(status).podFailures;
+  const pod = pods.find(({ name }) => name === first?.pod);
+  if (pod === undefined) return null;
+  const since = Date.parse(status.startTime ?? '');
+  const named = targetContainer(spec.handle);
+  const { container, exit } = findFailedContainer(pod, { named, since });
+  if (container === undefined || exit === undefined) return null;
+  const isLater = exit.at > Date.parse(failure.failureTime) + KUBELET_LAG_MS;
+  return isLater ? null : { pod, container: container.name, code: exit.code, at: exit.at };
 }
 
 /**
@@ -105,15 +154,18 @@ function findFailedRollout({ status = {} }: ReloadPolicy): number | null {
 
 /**
  * Prefers the encrypted log that the operator kept in the Reload. Without it, reads the log of a
- * pod that has started and is not Ready.
+ * pod that has crashed in the rollout, or else of one that has started and is not Ready.
  */
 async function readAppLog(
   { kube, namespace }: Cluster,
   { spec }: ReloadPolicy,
   kept: EncryptedLog | undefined,
   pods: readonly Pod[],
+  crash: Crash | null,
 ): Promise<AppLog | null> {
   if (kept !== undefined) return { ...kept, lines: await decryptLog(kube, namespace, kept) };
+  if (crash !== null)
+    return await readFailedLog(kube, crash.pod, { named: crash.container, since: crash.at });
   const failing = pods.find((pod) => !isReady(pod) && pod.begunAt !== undefined);
   if (failing === undefined) return null;
   const named = targetContainer(spec.handle);

@@ -130,3 +130,28 @@ for (const running of [{ revision: 'r2' }, null])
     await keepFailedLog(observed, { ...ROLLING, failed }, context);
     assert.match(context.cache.logsToEncrypt.get('p')?.log.lines[0] ?? '', /pods\/new\/log/);
   });
+
+for (const [container, marks, isKept, title] of [
+  [{}, {}, false, 'no log is kept if a command has refused the files, and the app runs on'],
+  [{}, { isAppDown: true }, true, 'the log is kept if the app has ended during the command'],
+  [{ lastExit: { at: 11_000, code: 2 } }, {}, true, 'the log is kept if the app has restarted'],
+] as const)
+  test(title, async () => {
+    const handle = { exec: { container: 'nginx', command: ['reload'] } };
+    const observed = withLogCommands(aRefusal(handle, container, { isUnfired: true, ...marks }));
+    // The kubelet has not noticed the exit yet, or has restarted the container already.
+    const pods = observed.situation.pods.map((pod) => ({ ...pod, ready: true }));
+    const context = {
+      kube: { watch: async () => Readable.from(['fatal: no workers']) },
+      cache: createLeaderCache(Date.now),
+      now: Date.now,
+    } as unknown as Context;
+
+    await keepFailedLog(
+      { ...observed, situation: { ...observed.situation, pods } },
+      { ...ROLLING, failed: { reason: 'PodRefused', message: '' } },
+      context,
+    );
+    const lines = context.cache.logsToEncrypt.get('p')?.log.lines ?? [];
+    assert.equal(lines.includes('fatal: no workers'), isKept);
+  });

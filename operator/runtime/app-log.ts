@@ -99,7 +99,10 @@ export async function keepFailedLog(
   const pod = chosen && pods.get(chosen.uid);
   if (chosen === undefined || pod === undefined) return;
   // A command has refused the files, and the app never got them. Its log has only usual traffic.
-  if (chosen.refused?.isUnfired && chosen.ready && listHandleCommands(policy).length > 0) return;
+  // An app that has ended during the command may still count as Ready, or may be Ready again.
+  const hasAppExited = chosen.refused?.isAppDown === true || chosen.exit !== undefined;
+  const isAppUntouched = chosen.refused?.isUnfired && chosen.ready && !hasAppExited;
+  if (isAppUntouched && listHandleCommands(policy).length > 0) return;
   // The log of a reloaded pod also has the errors of earlier rollouts. A replaced pod may have
   // logged its error before this rollout began.
   const { startedAt } = situation.progress;

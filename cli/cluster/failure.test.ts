@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import { test } from 'node:test';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { CallOptions } from '../../lib/kube/client.ts';
+import type { Pod } from '../../lib/workloads/pods.ts';
+import { aPolicy, healthy } from '../testing/objects.ts';
+import type { Cluster } from './cluster.ts';
+import { readFailure } from './failure.ts';
+
+const STARTED_AT = Date.parse('2026-11-02T10:44:00Z');
+const REVISION = '9c01d2e4b6a83f2a';
+const MESSAGE =
+  'web-1 refused 9c01d2e4: container app ended during the command; kubectl logs -n shop web-1 -c app --previous may say why';
+
+/** The operator has kept no log, and the kubelet has restarted the app, which is Ready again. */
+function explainCrash(exitedAfterMs: number) {
+  const failure = { reason: 'PodRefused', revision: REVISION };
+  const failureTime = new Date(STARTED_AT + 1000).toISOString();
+  const status = {
+    phase: 'Degraded',
+    rollout: 7,
+    outcome: 'RolledBack',
+    startTime: new Date(STARTED_AT).toISOString(),
+    stableRevision: '3f2a9c01d2e4b6a8',
+    sourceRevision: REVISION,
+    reasons: [{ ...failure, text: MESSAGE }],
+    quarantined: [{ ...failure, rollout: 7, message: MESSAGE, failureTime }],
+    memory: { progress: { podFailures: [{ pod: 'web-1', message: MESSAGE }] } },
+  };
+  const lastExit = { at: STARTED_AT + exitedAfterMs, code: 2 };
+  const containers = [{ name: 'app', ready: true, starts: [], endedAt: null, lastExit }];
+  const pod = { name: 'web-1', namespace: 'shop', readySince: 1, unreadySince: null, containers };
+  const kube = {
+    get: async () => null,
+    watch: async (_: string, { query }: CallOptions) =>
+      Readable.from([query?.['previous'] ? 'fatal: no workers' : 'config loaded']),
+  };
+  return readFailure(
+    { kube, namespace: 'shop' } as unknown as Cluster,
+    { ...aPolicy(healthy), status } as unknown as ReloadPolicy,
+    [pod as unknown as Pod],
+    {},
+  );
+}
+
+test('an app that crashed in its reload shows its last words and its exit code', async () => {
+  const { why, details } = await explainCrash(1000);
+  assert.equal(why, 'the app logged: fatal: no workers');
+  assert.ok(details.includes('Container app exited with code 2.'), details.join());
+});
+
+test('an exit before or long after the rollout does not explain its failure', async () => {
+  for (const exitedAfterMs of [-60_000, 600_000]) {
+    const { log, details } = await explainCrash(exitedAfterMs);
+    assert.deepEqual([log, details.filter((it) => it.includes('exited'))], [null, []]);
+  }
+});
