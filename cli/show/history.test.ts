@@ -52,6 +52,27 @@ test('the history names the Helm revision and the commit, and no person', () => 
   );
 });
 
+for (const [outcome, pods, expected] of [
+  ['RolledBack', { applied: ['web-1'], refused: [] }, '1 tried'],
+  ['RollbackFailed', { applied: ['web-1'], refused: ['web-2'], others: 3 }, '5 tried'],
+  ['Aborted', undefined, '1 tried'],
+] as const)
+  test(`the history says why a rollout was ${outcome}, and how many pods had the edit`, () => {
+    const reload = aReload(
+      5,
+      { summary: 'ConfigMap web, app.conf' },
+      {
+        outcome,
+        explanation: { what: 'Ended.', why: 'gate orders: 500' },
+        podCounts: { assigned: 1, applied: 0, refused: 0 },
+        ...(pods && { pods: { ...pods, applied: [...pods.applied], refused: [...pods.refused] } }),
+      },
+    );
+    const [, row = ''] = renderRollouts([reload], { wide: false, now: NOW }).split('\n');
+    const [applied, , why] = row.split(/ {3,}/).slice(-3);
+    assert.deepEqual([applied, why], [expected, 'ConfigMap web, app.conf: gate orders: 500']);
+  });
+
 const at = '2026-11-02T10:44:00Z';
 
 test('the history shows the known effects of an observed edit', () => {

@@ -19,18 +19,20 @@ export function renderRollouts(
 ): string {
   const rows = reloads.toReversed().map((reload) => {
     const { metadata, spec, status = {} } = reload;
-    const { outcome = 'under way', completionTime, podCounts } = status;
+    const { outcome = 'under way', completionTime } = status;
     const startedAt = Date.parse(status.startTime ?? metadata.creationTimestamp ?? '');
     const endMs = completionTime ? Date.parse(completionTime) : now;
-    const { helm, summary, reason } = spec;
+    const { helm, summary } = spec;
     const result = { ...explainPast(reload), details: [] };
+    // The wide table has the reason for the outcome in MESSAGE.
+    const reason = (!wide && hasFailed(status) && result.why) || spec.reason;
     return {
       ROLLOUT: String(spec.rollout),
       STARTED: Number.isNaN(startedAt) ? '' : formatTime(startedAt - (startedAt % 1000)),
       REVISION: spec.revision,
       OUTCOME: status.undoneIn === undefined ? outcome : `Undone in ${status.undoneIn}`,
       TOOK: Number.isNaN(startedAt) ? '' : formatDuration(endMs - startedAt),
-      APPLIED: podCounts ? `${podCounts.applied}/${podCounts.assigned}` : '',
+      APPLIED: sayApplied(status),
       HELM: helm ? [helm.release, helm.revision].filter(Boolean).join(' ') : '',
       CHANGE: status.change ?? spec.change ?? '',
       MANAGER: spec.changedBy ?? '',
@@ -45,6 +47,21 @@ export function renderRollouts(
     heads,
     rows.map((row) => heads.map((head) => row[head] ?? '')),
   );
+}
+
+type ReloadStatus = NonNullable<Reload['status']>;
+
+function hasFailed({ outcome }: ReloadStatus): boolean {
+  return outcome === 'RolledBack' || outcome === 'RollbackFailed' || outcome === 'Aborted';
+}
+
+/** `podCounts` is from the rollout's end. After a rollback, no pod has the edit any more. */
+function sayApplied(status: ReloadStatus): string {
+  const { podCounts, pods } = status;
+  if (podCounts === undefined) return '';
+  if (!hasFailed(status)) return `${podCounts.applied}/${podCounts.assigned}`;
+  const named = pods ? pods.applied.length + pods.refused.length + (pods.others ?? 0) : 0;
+  return `${Math.max(named, podCounts.assigned)} tried`;
 }
 
 /** What a recorded rollout changed, its cause, and its origin. */
