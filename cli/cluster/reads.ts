@@ -11,7 +11,7 @@ type ChangedFile = NonNullable<NonNullable<ReloadPolicy['status']>['reads']>['ch
 export function describeUnread(policy: ReloadPolicy): string | null {
   const unread = policy.status?.reads?.changed.filter((it) => it.unread > 0) ?? [];
   if (unread.length === 0) return null;
-  return `not confirmed: the app has not read the new ${sayKeys(unread)}. If it reads that only at its start, restart the pods, and ${adviseRestarts(policy)}`;
+  return `not confirmed: the app has not read the new ${sayKeys(unread)}. If it reads that only at its start, nothing has tested the edit: revert it if a new pod fails, or else restart the pods. Also ${adviseRestarts(policy)}`;
 }
 
 /** Such as `app.conf of ConfigMap web: read by 2 pods, not read by 1`. */

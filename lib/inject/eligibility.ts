@@ -300,7 +300,7 @@ export function exemptedBy(
   if (exemption === undefined) return null;
   const isCauseUnknown = exemption.cause === 'NotStarted' && exemption.verdict === 'Trying';
   const why = isCauseUnknown
-    ? `this pod tests whether the app starts without the ${part}. Last time, ${exemption.message}`
+    ? `this pod tests whether the app starts without the ${part}. Last time, ${exemption.message}. If this pod fails, too, the cause is the app or its config. If it starts, the cause was the ${part}`
     : `with the ${part} ${exemption.message}`;
   const [command] = exemption.cause === 'NotStarted' ? listCommands(policy.spec) : [];
   const shell = command ? `${command.field ?? 'The handle exec'} needs sh in the image. ` : '';

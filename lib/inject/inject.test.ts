@@ -270,7 +270,7 @@ test('pods get no sidecar, with a reason, if an earlier pod of their template fa
   const refused = injectPodOf('web-1a', 'Trying');
   assert.match(
     refused.kind === 'refused' ? refused.message : refused.kind,
-    /^this pod tests whether the app starts without the sidecar/,
+    /^this pod tests whether the app starts without the sidecar.* If this pod fails, too, the cause is the app or its config\./,
   );
   const proved = injectPodOf('web-1a', 'Proved');
   assert.match(

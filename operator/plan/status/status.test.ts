@@ -587,3 +587,24 @@ test('the message names an entry of fleet.sources that no member reads', () => {
   const { message } = judge(['pinned'], { input: { unreadEntry: 'no member reads it' } });
   assert.equal(message, 'r2 is stable and matches the sources; no member reads it');
 });
+
+test('an unread edit is the suspect if a new pod crashes, and no restart is advised then', () => {
+  const files = [{ file: 'ConfigMap/web/pool.conf', state: 'Unread' }];
+  const names = Array.from({ length: 20 }, (_, i) => `web-${i + 2}`);
+  const pods = names.map((name) => ({
+    uid: name,
+    name,
+    managed: true,
+    link: { kind: 'connected' },
+    running: { revision: 'r2', reads: { files } },
+  }));
+  const situation = { pods } as unknown as Situation;
+  assert.match(judge(['pinned', 'pinned'], { situation }).message, /restart them/);
+
+  const ready = pods.map(({ uid, name }) => {
+    return { uid, name, bornAt: 0, readySince: 1, unreadySince: null, containers: [] };
+  });
+  const { message } = judge([], { situation, input: { vitals: [crashesAtStart, ...ready] } });
+  assert.match(message, /web-1 fails \(container app ended with exit code 1\).* likely cause/);
+  assert.doesNotMatch(message, /restart them/);
+});

@@ -73,8 +73,8 @@ function countProtectedPods(input: StatusInput): number {
 }
 
 /** A rollout reports its own missing reads. */
-function withUnreadNote(summary: Summary, { situation }: StatusFacts): Summary {
-  const unread = summary.phase === 'Healthy' ? findUnread(situation) : null;
+function withUnreadNote(summary: Summary, { situation, health }: StatusFacts): Summary {
+  const unread = summary.phase === 'Healthy' ? findUnread(situation, health) : null;
   return unread === null ? summary : withFinding(summary, unread);
 }
 
