@@ -10,8 +10,9 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { test } from 'node:test';
 import { parse, parseAllDocuments } from 'yaml';
-import type { ExternalConfig } from '../../../crds/external-config.ts';
+import { type ExternalConfig, externalConfigKind } from '../../../crds/external-config.ts';
 import { API_VERSION } from '../../../crds/kind.ts';
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
@@ -265,40 +266,28 @@ withoutPods('a refused request is degraded', async (testApp) => {
   await assertHealth(await untilAnswered(testApp, name), { argoCd: 'Degraded' }, /^refused: /);
 });
 
-story(
-  'an ExternalConfig is healthy only after a copy for its present spec',
-  async ({ namespace }) => {
-    await makeAnew(namespace);
-    const spec = {
-      from: { http: { address: 'http://config/web.yaml', file: 'web.yaml' } },
-      to: { configMap: { name: 'web' } },
-    };
-    const config = {
-      apiVersion: API_VERSION,
-      kind: 'ExternalConfig',
-      metadata: { name: 'web' },
-      spec,
-    };
-    const create = ['create', '-n', namespace, '--dry-run=server', '-o', 'json', '-f', '-'];
-    const created = JSON.parse(await kubectl(create, JSON.stringify(config))) as ExternalConfig;
-    const afterPoll = (result: Copied | Refused, generation = 1) => ({
-      ...created,
-      metadata: { ...created.metadata, generation },
-      status: statusAfter(created, result, 0),
-    });
-    const copied = { kind: 'copied', content: null } as Copied;
-    const silent = refusal('Unreachable', 'no answer');
-    const inProgress = { argoCd: 'Progressing', kstatus: 'InProgress' };
-    await assertHealth(created, inProgress, /not copied it yet/);
-    await assertHealth(afterPoll(copied), { argoCd: 'Healthy', kstatus: 'Current' }, /in sync/);
-    await assertHealth(afterPoll(copied, 2), inProgress, /not copied it yet/);
-    await assertHealth(
-      afterPoll(silent),
-      { argoCd: 'Degraded', kstatus: 'InProgress' },
-      /no answer/,
-    );
-  },
-);
+// The default install has no such CRD, so the first status is the default of its schema.
+test('an ExternalConfig is healthy only after a copy for its present spec', async () => {
+  const created = {
+    apiVersion: API_VERSION,
+    kind: 'ExternalConfig',
+    metadata: { name: 'web', namespace: 'shop', generation: 1 },
+    spec: { to: { configMap: { name: 'web' } } },
+    status: externalConfigKind.status?.parse(undefined),
+  } as ExternalConfig;
+  const afterPoll = (result: Copied | Refused, generation = 1) => ({
+    ...created,
+    metadata: { ...created.metadata, generation },
+    status: statusAfter(created, result, 0),
+  });
+  const copied = { kind: 'copied', content: null } as Copied;
+  const silent = refusal('Unreachable', 'no answer');
+  const inProgress = { argoCd: 'Progressing', kstatus: 'InProgress' };
+  await assertHealth(created, inProgress, /not copied it yet/);
+  await assertHealth(afterPoll(copied), { argoCd: 'Healthy', kstatus: 'Current' }, /in sync/);
+  await assertHealth(afterPoll(copied, 2), inProgress, /not copied it yet/);
+  await assertHealth(afterPoll(silent), { argoCd: 'Degraded', kstatus: 'InProgress' }, /no answer/);
+});
 
 story(
   'helm --wait succeeds once a policy is stable, and fails for a misconfigured policy',
