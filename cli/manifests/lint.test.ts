@@ -352,3 +352,19 @@ test('a sound schema gets no warning', () => {
   const { stdout } = lint(withSchema(schema, 'app.conf'), CONFIG.replace(': a }', ': "rate: 1" }'));
   assert.equal(stdout, '1 policy: no problems found\n');
 });
+
+test('lint notes a sidecar that would run as root only because the pod names no user', () => {
+  const policy = POLICY.replace(
+    /http: \{ port: 8080, path: \/-\/reload \}/,
+    'signal: { process: app }',
+  );
+  const podWith = (line: string) =>
+    POD.replace('spec:\n', `spec:\n  shareProcessNamespace: true\n${line}`);
+  const { exitCode, stdout } = lint(policy, CONFIG, podWith(''));
+  assert.match(stdout, /its sidecar would run as root.* set runAsUser/);
+  assert.equal(exitCode, 0);
+  for (const user of [0, 101]) {
+    const pod = podWith(`  securityContext: { runAsUser: ${user} }\n`);
+    assert.doesNotMatch(lint(policy, CONFIG, pod).stdout, /root/);
+  }
+});

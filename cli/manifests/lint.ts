@@ -5,14 +5,16 @@
  */
 
 import { gatesIn } from '../../crds/gates/gates.ts';
-import { confirmsEdits } from '../../crds/handles/handle.ts';
+import { confirmsEdits, signalTarget } from '../../crds/handles/handle.ts';
 import { type ReloadClassSpec, type ReloadPolicy } from '../../crds/reload-policy.ts';
 import { alwaysReplacesPods, mayReplacePods, takesNoPods } from '../../lib/inject/claim.ts';
+import { RUN_AS_USER } from '../../lib/inject/identity.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { windowOf } from '../../lib/policy/planned-policy.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { type SchemaEntry } from '../../lib/preflight/schema-faults.ts';
 import { lacksReadinessProbe } from '../../lib/workloads/pod-config.ts';
+import { allContainers } from '../../lib/workloads/pod-spec.ts';
 import { warnOfDeadline } from '../../lib/workloads/replica-sets.ts';
 import { findUnlistedSources } from '../cluster/objects.ts';
 import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
@@ -123,9 +125,10 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     ...classWarnings,
     ...templates.flatMap((it) => findLeftOutConfig(it, policiesOf(it))),
   ];
+  const notes = templates.flatMap((it) => noteRootSidecar(it, policiesOf(it)));
   const summary = `${countObjects(policies.length, others)}: ${countWarnings(warnings)}`;
   return {
-    ...done([summary, ...warnings, ...noteUnchecked(objects)].join('\n')),
+    ...done([summary, ...warnings, ...notes, ...noteUnchecked(objects)].join('\n')),
     exitCode: warnings.length > 0 ? 3 : 0,
   };
 }
@@ -158,6 +161,24 @@ function noteUnchecked(objects: readonly LocatedObject[]): readonly string[] {
   return objects.some(({ value }) => valueAt(value, ['kind']) === 'ExternalConfig')
     ? ['ExternalConfigs are not checked: use kubectl apply --dry-run=server']
     : [];
+}
+
+/** This is no warning: only the image knows its user, and for a root image all is well. */
+function noteRootSidecar(
+  { pod, owner, location }: PodTemplateRef & { readonly location: string },
+  selectingPolicies: readonly ReloadPolicy[],
+): readonly string[] {
+  const signalling = selectingPolicies.filter(({ spec }) => signalTarget(spec.handle) !== null);
+  if (signalling.length === 0 || pod.metadata?.annotations?.[RUN_AS_USER] !== undefined) return [];
+  const namesRoot = (it: PodTemplateRef['pod']) =>
+    [it.spec, ...allContainers(it)].some(({ securityContext }) => securityContext?.runAsUser === 0);
+  const addsRoot = injectEach(pod, signalling, DRY_RUN_INJECTION, owner).some(
+    (it) => it.kind === 'injected' && namesRoot(it.pod),
+  );
+  if (!addsRoot || namesRoot(pod)) return [];
+  return [
+    `${location}: ${owner.key} names no user, so its sidecar would run as root. If the image has another user, set runAsUser in the pod's securityContext`,
+  ];
 }
 
 function findTemplates(objects: readonly LocatedObject[]) {
