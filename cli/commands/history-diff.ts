@@ -14,7 +14,7 @@ import {
   rolloutsOf,
 } from '../cluster/objects.ts';
 import { type DiffLine, renderDiff } from '../show/changes.ts';
-import { renderObservedEdits, renderRollouts } from '../show/history.ts';
+import { noteHeldEdit, renderObservedEdits, renderRollouts } from '../show/history.ts';
 import { readPendingDiff, readRolloutDiff, readSourceDiff } from '../show/read-diff.ts';
 import {
   asList,
@@ -54,8 +54,11 @@ export const history = clusterCommand<{
     const text = renderStructured(asList(rollouts), output);
     if (text !== null) return done(text);
     if (rollouts.length > 0)
-      return done(renderRollouts(rollouts, { wide: output === 'wide', now: Date.now() }));
-    return done('', `no rollouts of ${name} are recorded`);
+      return done(
+        renderRollouts(rollouts, { wide: output === 'wide', now: Date.now() }),
+        ...noteHeldEdit(policy),
+      );
+    return done('', `no rollouts of ${name} are recorded`, ...noteHeldEdit(policy));
   },
 );
 

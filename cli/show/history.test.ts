@@ -9,7 +9,7 @@ import type { Reload } from '../../crds/reload.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { aPolicy, aReload, healthy, NOW, STABLE } from '../testing/objects.ts';
 import { estimateRollout } from './estimate.ts';
-import { renderObservedEdits, renderRollouts } from './history.ts';
+import { noteHeldEdit, renderObservedEdits, renderRollouts } from './history.ts';
 
 const RELOADS = [
   aReload(
@@ -72,6 +72,16 @@ for (const [outcome, pods, expected] of [
     const [applied, , why] = row.split(/ {3,}/).slice(-3);
     assert.deepEqual([applied, why], [expected, 'ConfigMap web, app.conf: gate orders: 500']);
   });
+
+test('the history names an edit that preflight holds, because that edit has no rollout', () => {
+  const held = aPolicy({
+    ...healthy,
+    phase: 'Degraded',
+    reasons: [{ reason: 'PreflightFailed', text: 'the edit leaves app.conf empty' }],
+  });
+  assert.match(noteHeldEdit(held).join(), /^The latest edit is held.*leaves app\.conf empty/);
+  assert.deepEqual(noteHeldEdit(aPolicy(healthy)), []);
+});
 
 const at = '2026-11-02T10:44:00Z';
 

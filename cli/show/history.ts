@@ -1,9 +1,10 @@
 /** Renders the past rollouts and edits of a policy. */
 
 import type { Reload } from '../../crds/reload.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ObservedEdit } from '../../lib/model/progress.ts';
 import { formatTime } from '../../lib/model/words.ts';
-import { explainPast, sayExplanation } from '../../lib/policy/explain.ts';
+import { explain, explainPast, sayExplanation } from '../../lib/policy/explain.ts';
 import { describeOrigin } from '../../lib/policy/prose.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
@@ -47,6 +48,17 @@ export function renderRollouts(
     heads,
     rows.map((row) => heads.map((head) => row[head] ?? '')),
   );
+}
+
+/** An edit that has failed its preflight starts no rollout, so the table has no line for it. */
+export function noteHeldEdit(policy: ReloadPolicy): readonly string[] {
+  const held = policy.status?.reasons?.filter(({ reason }) => reason === 'PreflightFailed') ?? [];
+  if (held.length === 0) return [];
+  const { why } = explain({
+    ...policy,
+    status: { ...policy.status, phase: 'Degraded', reasons: held },
+  });
+  return [`The latest edit is held, and has no rollout: ${why}`];
 }
 
 type ReloadStatus = NonNullable<Reload['status']>;
