@@ -170,3 +170,16 @@ for (const [reloads, revision, why] of [
 ] as const)
   test(`the revision before stable is ${revision}: ${why}`, () =>
     assert.equal(previousStable(policy, reloads), revision));
+
+test('a pause without a rollout says that it holds no later edit, and names what does', async () => {
+  const { cluster } = aCluster({});
+  const { exitCode, stderr } = await requestAction(
+    cluster,
+    aPolicy({ rollout: 0 }),
+    'Pause',
+    {},
+    'is',
+  );
+  assert.equal(exitCode, 1);
+  assert.match(stderr.join(), /holds no later edit.*spec\.paused.*kubectl reload freeze shop$/);
+});

@@ -33,7 +33,10 @@ export async function requestAction(
   timeoutMs = ACK_TIMEOUT_MS,
 ): Promise<Outcome> {
   const reloadName = openReloadName(policy);
-  if (reloadName === null) return refused(describeNoRollout(policy));
+  if (reloadName === null) {
+    const advice = `pause holds no later edit. For that, set the policy's spec.paused, or run kubectl reload freeze ${policy.metadata.namespace}`;
+    return refused([describeNoRollout(policy), ...(action === 'Pause' ? [advice] : [])]);
+  }
   const spec = { action, rollout: policy.status?.rollout, ...fields };
   const { name, answer } = await submitRequest(cluster, policy, spec, timeoutMs);
   if (answer === null) return notAnswered(name, timeoutMs);
