@@ -214,10 +214,7 @@ for (const [policy, when] of [
     const get = async (path: string) => (path.includes('/reloadpolicies/') ? unread : null);
     const outcome = await waitWithClient({ get }, 'web');
     assert.equal(outcome?.exitCode, 3);
-    assert.match(
-      outcome.stderr.join(),
-      /has not read the new main\.conf.* revert it if a new pod fails/,
-    );
+    assert.match(outcome.stderr.join(), /has not read the new main\.conf/);
   });
 
 const DB = { source: 'Secret/db', version: '2', writtenAt: 0, keys: 'all', values: [] };
@@ -319,32 +316,3 @@ async function waitInContexts(contexts: Contexts, timeout: string): Promise<read
   });
   return outcomes;
 }
-
-const CHECKED = {
-  exec: { container: 'app', command: ['reload'] },
-  check: { container: 'app', command: ['check'] },
-};
-const RESTARTS = { ...CHECKED, restartOn: { keys: ['pool.conf'] } };
-const RELEASED = { memory: { progress: { releases: [{ rollout: 7, isPassed: true }] } } };
-const READ = { kind: 'ConfigMap', name: 'web', key: 'app.conf', read: 4, unread: 0, unknown: 0 };
-
-for (const [spec, status, isNoted, when] of [
-  [{ handle: CHECKED }, RELEASED, true, 'after a release'],
-  [{ handle: RESTARTS }, {}, true, 'after an edit of a key in restartOn'],
-  [{ handle: CHECKED }, { ...RELEASED, rollout: 8 }, false, 'after a later reload'],
-  [{ handle: RESTARTS }, { reads: { changed: [READ] } }, false, 'after an edit of another key'],
-  [
-    { handle: CHECKED, preflight: { command: { command: ['check'] } } },
-    RELEASED,
-    false,
-    'if preflight.command has checked the edit',
-  ],
-] as const)
-  test(`wait ${isNoted ? 'says' : 'does not say'} that handle.check was skipped, ${when}`, async () => {
-    const base = aPolicy({ ...DONE.status, rollout: 7 }, 'web', spec as never);
-    const policy = { ...base, status: { ...base.status, ...status } };
-    const get = async (path: string) => (path.includes('/reloadpolicies/') ? policy : null);
-    const outcome = await waitWithClient({ get }, 'web');
-    assert.equal(outcome?.exitCode, 0);
-    assert.equal(outcome.stderr.join().includes('handle.check does not run'), isNoted);
-  });

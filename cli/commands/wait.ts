@@ -8,7 +8,6 @@ import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isGenerated } from '../../lib/inject/claim.ts';
 import { explain, isCauseInLog, listLines } from '../../lib/policy/explain.ts';
-import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { type AwaitedEdit, isSameEdit, readEdit } from '../cluster/awaited-edit.ts';
 import { type Cluster, isRetryable, poll, waitUntil } from '../cluster/cluster.ts';
 import { readExplanation } from '../cluster/failure.ts';
@@ -338,8 +337,7 @@ function toSuccess(
   // A finding is of little use without the gate's figures.
   const figures = findings.length > 0 && policy !== null ? explain(policy).details : [];
   const advice = failsForErrors ? adviseOnErrors(policy) : [];
-  const unchecked = policy === null || kind === 'undone' ? [] : warnOfSkippedCheck(policy);
-  const warnings = [unproved ?? [], findings, figures, advice, unchecked].flat();
+  const warnings = [unproved ?? [], findings, figures, advice].flat();
   const outcome = done(
     `${name} ${state}: ${kind === 'delivered' ? DELIVERED : message}`,
     ...warnings.map((warning) => `${name}: ${warning}`),
@@ -347,23 +345,6 @@ function toSuccess(
   if (failsForErrors) return { ...outcome, exitCode: MORE_ERRORS };
   const isLoaded = !lacksStartupEdit && (unproved === null || hasKnownReloads(policy));
   return isLoaded || allowUnconfirmed ? outcome : { ...outcome, exitCode: UNVERIFIED };
-}
-
-/** `handle.check` runs only before a reload. A pod that starts on the edit skips it. */
-function warnOfSkippedCheck({
-  spec: { handle, preflight },
-  status = {},
-}: ReloadPolicy): readonly string[] {
-  const { rollout = 0, reads } = status;
-  if (handle.check === undefined || preflight.command !== undefined || rollout === 0) return [];
-  const isRelease = rememberedIn(status).releases.some((it) => it.rollout === rollout);
-  // Only a pod that was reloaded reports changed files.
-  const mayHaveRestarted = handle.restartOn !== undefined && (reads?.changed.length ?? 0) === 0;
-  return isRelease || mayHaveRestarted
-    ? [
-        'handle.check does not run for an edit that replaces the pods, by a release or restartOn: check such edits with preflight.command',
-      ]
-    : [];
 }
 
 /** A wrong password looks like a revocation, so only the user can tell which of the two it was. */

@@ -25,6 +25,9 @@ export const exec = severalOf(ExecGate, {
   docs: 'runs [a command](gates.md#a-command-as-a-gate) in each pod that has the sidecar, such as a DNS lookup or a login. It must exit with 0, and is judged like `http`.',
 });
 
+/** Pods that start on an edit run `handle.check` as a gate. No other gate's name can have a dot. */
+export const CHECK_GATE = 'handle.check';
+
 export function commandOfGate({ name, container, command }: ExecSpec): Command {
-  return { container, command, field: `gates.exec[${name}]` };
+  return { container, command, field: name === CHECK_GATE ? name : `gates.exec[${name}]` };
 }

@@ -68,8 +68,8 @@ const uniqueNameRules = namedKindPairs.map(
 export type GatesSpec = z.output<typeof Gates>;
 export const Gates = ruled(GateFields, ...uniqueNameRules);
 
-/** The maximum number of measured gates in one policy. */
-export const GATES_MAX = kinds.reduce((sum, [, { maxGates }]) => sum + maxGates, 0);
+/** The maximum number of measured gates in one policy. One more is `handle.check`. */
+export const GATES_MAX = kinds.reduce((sum, [, { maxGates }]) => sum + maxGates, 1);
 
 /** Calls `callback` for each measured gate of the policy, and returns the results. */
 export function gatesIn<Result>(

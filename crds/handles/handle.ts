@@ -171,7 +171,7 @@ export const Handle = ruled(
       .object(commandFields('[httpd, -t]'))
       .optional()
       .describe(
-        "A command that checks the new files before the app is told to reload. Any exit code but 0 refuses the edit: the old files come back, and the app is not told. With fileWatch, the app may have read the files by then. A rollback is not checked. The container's image needs sh.",
+        "A command that checks the new files before the app is told to reload. Any exit code but 0 refuses the edit: the old files come back, and the app is not told. With fileWatch, the app may have read the files by then. Pods that start on the edit, as in a release, run it as a gate. A rollback is not checked. The container's image needs sh.",
       ),
     verify: Verify.optional().describe(
       'How to confirm that the app is running the revision. If omitted, reloaded pods report Delivered instead of Confirmed, and kubectl reload wait then exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The model and restart handles need no verify, nor does exec, unless its command ends in a signal.',

@@ -55,6 +55,8 @@ export type Policy = {
   readonly releaseBudgetMs?: Millis;
   /** The measured gates. The readiness gate is always on, and is not in this list. */
   readonly gates: readonly Gate[];
+  /** `handle.check` as a gate. It joins `gates` while pods start on an edit. */
+  readonly checkGate?: Gate;
 };
 
 /** When an edit begins a rollout. */

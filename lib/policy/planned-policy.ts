@@ -13,6 +13,8 @@ import {
   type ReloadPolicy,
   type ReloadPolicySpec,
 } from '../../crds/reload-policy.ts';
+import { describeCheckGate } from '../gates/exec/check-gate.ts';
+import { exec } from '../gates/exec/exec-gate.ts';
 import { mapGates } from '../gates/table.ts';
 import type { Millis, Policy, Trigger, Window } from '../model/situation.ts';
 import { digestHandle } from '../protocol/protocol.ts';
@@ -29,6 +31,7 @@ const WRITE_MS_PER_FILE = 2;
  * largest revision in use.
  */
 export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
+  const check = describeCheckGate(spec.handle);
   return {
     waves: spec.waves.map(({ upTo, bake, minBake, approval, spread }) => ({
       upTo,
@@ -63,6 +66,7 @@ export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
     hasSources: spec.sources.length > 0,
     ...readReleaseBudget(spec),
     gates: mapGates(spec.gates, (kind, entry) => kind.plan(entry)),
+    ...(check && { checkGate: exec.plan(check) }),
   };
 }
 

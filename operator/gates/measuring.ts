@@ -9,6 +9,7 @@ import type { GatesSpec } from '../../crds/gates/gates.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type ErrorsEntry, errorsGate } from '../../lib/gates/errors/errors-gate.ts';
 import { createPageFinder } from '../../lib/gates/errors/pods/page-finder.ts';
+import { listMeasuredGates } from '../../lib/gates/exec/check-gate.ts';
 import {
   type Bake,
   type Gate,
@@ -158,10 +159,11 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
       byUid.set(uid, measuring);
       // Pods come and go during a bake. The next measurement uses the current ones.
       measuring.bake = { policy, measure };
-      const spec = JSON.stringify(policy.spec.gates);
+      const gates = listMeasuredGates(policy.spec, measure);
+      const spec = JSON.stringify(gates);
       if (spec === measuring.spec) return;
       measuring.spec = spec;
-      syncGates(measuring, gatesOf(policy.spec.gates, policy.metadata.namespace, uid));
+      syncGates(measuring, gatesOf(gates, policy.metadata.namespace, uid));
     },
     /**
      * The measurements so far. Null if nothing is measured for the policy, or if its gates were
@@ -169,8 +171,10 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
      */
     measured: ({ metadata, spec }: ReloadPolicy): Measured | null => {
       const measuring = byUid.get(metadata.uid);
-      if (measuring?.spec !== JSON.stringify(spec.gates)) return null;
-      const { rollout, wave, since } = measuring.bake.measure;
+      if (measuring === undefined) return null;
+      const { measure } = measuring.bake;
+      if (measuring.spec !== JSON.stringify(listMeasuredGates(spec, measure))) return null;
+      const { rollout, wave, since } = measure;
       const measurements = new Map(
         [...measuring.gates].map(([name, { rounds }]) => [name, rounds.measurements()]),
       );

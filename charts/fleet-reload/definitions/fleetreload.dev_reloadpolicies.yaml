@@ -972,7 +972,7 @@ spec:
                         - rule: "!has(self.samples) || (self.server != 'RayServe' && (!has(self.steps) || has(self.steps.infer)))"
                           message: handle.model.samples is not supported for RayServe, and requires steps.infer when server is HTTP
                     check:
-                      description: "A command that checks the new files before the app is told to reload. Any exit code but 0 refuses the edit: the old files come back, and the app is not told. With fileWatch, the app may have read the files by then. A rollback is not checked. The container's image needs sh."
+                      description: "A command that checks the new files before the app is told to reload. Any exit code but 0 refuses the edit: the old files come back, and the app is not told. With fileWatch, the app may have read the files by then. Pods that start on the edit, as in a release, run it as a gate. A rollback is not checked. The container's image needs sh."
                       type: object
                       required:
                         - container
@@ -3018,7 +3018,7 @@ spec:
                 gates:
                   description: The results of the measured gates in this bake. They may be up to 10 seconds old.
                   type: array
-                  maxItems: 23
+                  maxItems: 24
                   items:
                     type: object
                     required:

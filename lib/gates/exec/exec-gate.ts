@@ -5,7 +5,7 @@
 
 import pLimit from 'p-limit';
 import { millis } from '../../../crds/duration.ts';
-import { commandOfGate, type ExecSpec } from '../../../crds/gates/exec.ts';
+import { CHECK_GATE, commandOfGate, type ExecSpec } from '../../../crds/gates/exec.ts';
 import { sidecarOf } from '../../inject/claim.ts';
 import { cut } from '../../text/cut.ts';
 import { digestCommand } from '../../workloads/pod-marks.ts';
@@ -81,15 +81,19 @@ async function measureOnce(
   const updated = reachable(measure.canary, podOf);
   if (updated.length === 0) return unknown('there is no pod to ask');
   const pods = withSidecar(updated);
+  // Nobody has asked for the check as a gate, so it holds no rollout that it cannot judge.
+  const isCheck = spec.name === CHECK_GATE;
   if (pods.length === 0) return notJudged('no updated pod has the sidecar');
   const canary = await runIn(pods.filter(({ hasCommand }) => hasCommand));
   if (canary.faults.length > 0) {
     const asked = canary.pods.map(({ uid }) => uid);
     const doubt = findDoubt(canary, await runOnStable(), measure.wave);
+    if (isCheck && doubt !== null) return notJudged('pods on stable fail it, too');
     return doubt ?? { kind: 'answers', asked, wrong: canary.faults };
   }
 
   const outdated = pods.find(({ hasCommand }) => !hasCommand);
+  if (isCheck && outdated !== undefined) return notJudged(`${outdated.name} is older than it`);
   if (outdated !== undefined)
     return mistake(
       `${outdated.name} was created without this command: abort the rollout, and run kubectl reload pin`,

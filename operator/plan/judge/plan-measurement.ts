@@ -49,6 +49,7 @@ export function planMeasurement(view: View, assignments: readonly Assignment[]):
     canary: canaries.map(({ uid }) => uid),
     control: [...control],
     ...describeReload(canaries),
+    ...(policy.gates.some((gate) => gate === policy.checkGate) && { runsCheck: true }),
     ...(rollout.isUrgent && stable !== null && { alsoOn: stable }),
     // The gates are told if a failure would be final, or would not be rolled back.
     ...(causeOf(rollout).isLastTry && { isLastTry: true }),

@@ -11,13 +11,14 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Situation } from '../../../lib/model/situation.ts';
+import type { Policy, Situation } from '../../../lib/model/situation.ts';
 import { findReleases } from '../releases/index.ts';
 import {
   type ActiveRollout,
   type ActiveView,
   type Facts,
   isActive,
+  isGoingBack,
   type Snapshot,
   type State,
   type View,
@@ -29,9 +30,6 @@ import { ALL_AT_ONCE } from './waves.ts';
 
 export function createFacts(situation: Situation, state: State): Facts {
   const { stable, rollout, quarantined } = state;
-  const { policy } = situation;
-  // A rollout without waves runs as if its policy had one wave for all pods, and no gates.
-  const goesAtOnce = isActive(rollout) && rollout.noWaves !== null;
   return {
     ...situation,
     situation,
@@ -41,8 +39,19 @@ export function createFacts(situation: Situation, state: State): Facts {
     replacesPods: situation.driver === 'replace',
     stable: stable?.revision ?? null,
     candidate: isActive(rollout) ? rollout.candidate.revision : null,
-    policy: goesAtOnce ? { ...policy, waves: [ALL_AT_ONCE], gates: [] } : policy,
+    policy: choosePolicy(situation, state),
   };
+}
+
+function choosePolicy({ policy, driver }: Situation, { rollout, stable, releases }: State): Policy {
+  if (!isActive(rollout)) return policy;
+  // A rollout without waves runs as if its policy had one wave for all pods, and no gates.
+  if (rollout.noWaves !== null) return { ...policy, waves: [ALL_AT_ONCE], gates: [] };
+  if (policy.checkGate === undefined) return policy;
+  // A pod that reloads has passed the check by then. A pod that starts on the edit has not.
+  const hasEdit = rollout.candidate.revision !== stable?.revision && !isGoingBack(rollout);
+  const startsPods = driver === 'replace' || releases.some((it) => it.rollout === rollout.number);
+  return hasEdit && startsPods ? { ...policy, gates: [...policy.gates, policy.checkGate] } : policy;
 }
 
 export function createSnapshot(situation: Situation, state: State): Snapshot {

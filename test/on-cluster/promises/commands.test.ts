@@ -120,3 +120,29 @@ story('a command as a gate stops a wrong edit at one pod, and quotes no Secret',
   assert.equal(done.status, 0, done.stderr);
   await app.answers('one v2', 'one v2');
 });
+
+const NEW_TEMPLATE = { spec: { template: { metadata: { annotations: { checksum: 'typo' } } } } };
+
+for (const way of ['restartOn', 'a release'])
+  story(`the check stops a typo at one pod that starts on it, by ${way}`, async (stage) => {
+    const isRelease = way === 'a release';
+    const restartOn = isRelease ? undefined : { keys: ['version'] };
+    const app = await createApp(stage, { replicas: 2, handle: { check: CHECK, restartOn } });
+    await app.answers('one v1', 'one v1');
+    await app.isProtected();
+
+    // The pause gives the edit and the template one rollout on a slow machine, too.
+    await app.setHandle({ check: CHECK, restartOn }, { paused: true });
+    await app.edit('typo');
+    if (isRelease) await app.run('patch', 'deployment/web', '-p', JSON.stringify(NEW_TEMPLATE));
+    await app.setHandle({ check: CHECK, restartOn });
+    const failed = await app.reload('wait');
+    assert.equal(failed.status, 1, failed.stdout);
+    assert.match(failed.stderr, /1 of 2 pods.*handle\.check.*exited with 2: typo/s);
+    await app.answers('one v1', 'one v1');
+
+    await app.edit('v2');
+    const done = await app.reload('wait');
+    assert.equal(done.status, 0, done.stderr);
+    await app.answers('one v2', 'one v2');
+  });
