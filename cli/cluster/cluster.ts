@@ -5,6 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { V1SelfSubjectAccessReview, V1SelfSubjectReview } from '@kubernetes/client-node';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { BY_MAX } from '../../crds/rollout.ts';
 import type { ApiJson } from '../../lib/kube/api-types.ts';
 import {
@@ -40,6 +41,8 @@ export type Cluster = {
   readonly context?: string | undefined;
   /** Tells the user what the command cannot know. Each message is printed once. */
   readonly warn?: (message: string) => void;
+  /** With this cache, `listPolicies` reads each list once. For commands that only look. */
+  readonly policyLists?: Map<string, Promise<readonly ReloadPolicy[]>>;
 };
 
 /**

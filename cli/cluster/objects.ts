@@ -52,9 +52,19 @@ export async function listPolicies(
   cluster: Cluster,
   { everywhere = false, isWhole = false } = {},
 ): Promise<readonly ReloadPolicy[]> {
-  const { kube, namespace } = cluster;
-  const path = pathIn(POLICIES, everywhere ? null : namespace);
-  const items = await listAll(kube, path, (it: ReloadPolicy) =>
+  const path = pathIn(POLICIES, everywhere ? null : cluster.namespace);
+  const cache = isWhole ? undefined : cluster.policyLists;
+  const policies = cache?.get(path) ?? fetchPolicies(cluster, path, isWhole);
+  cache?.set(path, policies);
+  return await policies;
+}
+
+async function fetchPolicies(
+  cluster: Cluster,
+  path: string,
+  isWhole: boolean,
+): Promise<readonly ReloadPolicy[]> {
+  const items = await listAll(cluster.kube, path, (it: ReloadPolicy) =>
     isWhole ? it : withLeanMetadata(it),
   );
   const classOf = await readClasses(cluster, items);

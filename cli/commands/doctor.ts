@@ -54,21 +54,30 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
     ],
     exitCodes: '0 nothing is wrong; 1 something is wrong; 2 the command line is wrong.',
   },
-  async ({ cluster, args: [typed], options: { system } }) => {
+  async ({ cluster: opened, args: [typed], options: { system } }) => {
+    // Most checks need the policies.
+    const cluster: Cluster = { ...opened, policyLists: new Map() };
     const pod = typed && (await choosePod(cluster, typed));
     const notices = await describeServiceState(cluster, { system });
-    const findings = [
-      await checkRights(cluster),
-      ...(await checkInstallation(cluster, system)),
-      ...(await checkKubelets(cluster.kube, await listPolicies(cluster).catch(() => []))),
-      ...(await checkLeftBehind(cluster)),
-      ...(await (pod ? checkNamedPod(cluster, pod) : checkPolicies(cluster))),
-      ...(pod ? [] : [await checkProtection(cluster), ...(await checkOtherTools(cluster))]),
-      ...(pod ? [] : await checkFleet(cluster)),
-      ...(pod ? [] : await checkAutoscalers(cluster)),
-      ...(await checkProcessOne(cluster, pod)),
-      ...(await checkNetworkPolicies(cluster, { pod, system })),
-    ];
+    const rights = await checkRights(cluster);
+    const policies = listPolicies(cluster).catch(() => []);
+    const others = await Promise.all([
+      checkInstallation(cluster, system),
+      policies.then((it) => checkKubelets(cluster.kube, it)),
+      checkLeftBehind(cluster),
+      ...(pod
+        ? [checkNamedPod(cluster, pod)]
+        : [
+            checkPolicies(cluster),
+            checkProtection(cluster),
+            checkOtherTools(cluster),
+            checkFleet(cluster),
+            checkAutoscalers(cluster),
+          ]),
+      checkProcessOne(cluster, pod),
+      checkNetworkPolicies(cluster, { pod, system }),
+    ]);
+    const findings = [rights, ...others.flat()];
     const isUnhealthy = findings.some(({ problem, unknown }) => problem !== null && !unknown);
     return {
       exitCode: isUnhealthy ? 1 : 0,

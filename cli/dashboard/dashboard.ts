@@ -53,6 +53,13 @@ export function createSite(
 ): Site {
   let openPageCount = 0;
   const clusterWatch = watchCluster(kube, namespace, signal, () => openPageCount > 0);
+  const createUpdate = (): PageUpdate => ({
+    ...clusterWatch.currentView(),
+    now: Date.now(),
+    server: kube.server,
+    namespace,
+    canAct,
+  });
   // Sends updates to one browser tab until the tab disconnects.
   const streamUpdates = async (write: Write, disconnected: AbortSignal) => {
     openPageCount += 1;
@@ -61,15 +68,11 @@ export function createSite(
         // The promise is taken before the state is read, so that a change during the write or the
         // sleep is not missed.
         const nextChange = clusterWatch.changed();
-        const update: PageUpdate = {
-          ...clusterWatch.currentView(),
-          now: Date.now(),
-          server: kube.server,
-          namespace,
-          canAct,
-        };
-        if (clusterWatch.isKnown()) await write(JSON.stringify(update));
-        await sleep(MIN_INTERVAL_MS, null, { signal: disconnected });
+        const firstLists = clusterWatch.firstLists();
+        if (clusterWatch.isKnown()) await write(JSON.stringify(createUpdate()));
+        // The first whole view does not wait for the interval.
+        const interval = sleep(MIN_INTERVAL_MS, null, { signal: disconnected });
+        await Promise.race([interval, firstLists ?? interval]);
         const heartbeatOrDisconnect = AbortSignal.any([
           disconnected,
           AbortSignal.timeout(HEARTBEAT_MS),

@@ -43,6 +43,8 @@ export type LiveView = Notices & {
 export type Live = {
   /** True after the first list of policies has arrived or failed. */
   readonly isKnown: () => boolean;
+  /** Resolves when the first lists have all arrived. Null from then on. */
+  readonly firstLists: () => Promise<unknown> | null;
   /** The current data of the page. */
   readonly currentView: () => LiveView;
   readonly policies: () => readonly ReloadPolicy[];
@@ -106,7 +108,8 @@ export function watchCluster(
   const reloads = watch<Reload, Reload>(RELOADS, withLeanMetadata);
   const pods = watch<RawPod, Pod>(PODS, stripPod);
   // A failed list is ignored here: `health()` reports it.
-  for (const { synced } of [policies, reloads, pods]) synced.then(onChange, () => {});
+  const stores = [policies, reloads, pods];
+  const firstLists = Promise.all(stores.map(({ synced }) => synced.then(onChange, () => {})));
 
   const logs = createReportCache(kube);
   const charts = createGateLines(kube);
@@ -144,8 +147,8 @@ export function watchCluster(
 
   const readHealth = () => {
     // The map of pods says by itself why they were never listed.
-    const stores = [policies, ...(pods.isSynced() ? [pods] : []), reloads];
-    const broken = stores.map((it) => it.health()).find(({ failing }) => failing !== null);
+    const watched = [policies, ...(pods.isSynced() ? [pods] : []), reloads];
+    const broken = watched.map((it) => it.health()).find(({ failing }) => failing !== null);
     const readAt = policies.isSynced() ? (broken?.lastResponseAt ?? Date.now()) : null;
     return { failing: broken?.failing ?? null, readAt };
   };
@@ -163,6 +166,7 @@ export function watchCluster(
   };
   return {
     isKnown: () => policies.isSynced() || policies.health().failing !== null,
+    firstLists: () => (stores.every((it) => it.isSynced()) ? null : firstLists),
     currentView: () => ({
       policies: viewPolicies().toSorted(byUrgency),
       changes: viewGroups(groupChanges(policies.list())),
