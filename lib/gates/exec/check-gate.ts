@@ -1,6 +1,6 @@
 /**
- * A sidecar runs `handle.check` before a reload. A release or `restartOn` replaces the pods instead,
- * and an app may start on a typo. So the new pods run the check as a gate of the kind `exec`.
+ * A sidecar runs `handle.check` before a reload. A release or `restartOn` replaces the pods
+ * instead, and an app may start on a typo. So the new pods run the check as a gate.
  */
 
 import { millis } from '../../../crds/duration.ts';
