@@ -1,7 +1,10 @@
 /** The fifth step of a reconcile: it carries out the plan. */
 
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { keyOf } from '../../lib/kube/cache.ts';
 import type { Millis, Plan } from '../../lib/model/situation.ts';
 import { earliest } from '../../lib/model/words.ts';
+import { policyIn } from '../../lib/policy/read-policy.ts';
 import { checkHandles } from '../act/check-handles.ts';
 import { publish } from '../act/publish.ts';
 import { findUnseenDeletes, restart } from '../act/restart.ts';
@@ -27,7 +30,7 @@ export async function act(
   const { restart: replacesAlways, restartOn } = policy.spec.handle;
   // The first reconcile after `kubectl reload on` moves no pod. Its sources have had no preflight,
   // and its stable may be outdated.
-  if (situation.wasOff) return null;
+  if (situation.wasOff || isDeleted(policy, context)) return null;
   // With `restartOn`, whether an edit replaces pods is known only for revisions that this reconcile
   // has observed. A new revision waits for the next reconcile, which comes at once. So does an edit
   // that interrupts the adding of sidecars.
@@ -48,6 +51,7 @@ export async function act(
   const tryAgainAt = await restart(observed, planned, restarts, context);
   // A ReplicaSet grows only after the webhook has the offer, which says what its pods start with.
   const unsized = await writeSets(observed, planned.sets, context);
+  if (isDeleted(policy, context)) return null;
   const sizeAgainAt = unsized.size === 0 ? null : context.now() + SIZING_RETRY_MS;
   cache.unmoved.set(uid, unsized.union(findUnreplacedOwners(observed, planned, context)));
   markFinished(uid, unsized, context);
@@ -58,6 +62,14 @@ export async function act(
   }
   const shieldAgainAt = await shieldPods(observed, planned.shielded, context);
   return earliest([tryAgainAt, sizeAgainAt, shieldAgainAt]);
+}
+
+/**
+ * The policy may be deleted while its reconcile waits for a write. The leader has then forgotten
+ * its slots and assignments, and nothing would remove new ones.
+ */
+function isDeleted(policy: ReloadPolicy, { policies }: Context): boolean {
+  return policyIn(policies.get(keyOf(policy)))?.metadata.uid !== policy.metadata.uid;
 }
 
 /**

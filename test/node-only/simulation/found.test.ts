@@ -317,3 +317,27 @@ test('a pod that was only told to go back, after a return that failed, is not co
   assert.equal(failure, null);
   assert.match(log.join('\n'), /going back to \w+ failed.*told the app to go back/s);
 });
+
+const DELETED_DURING_RECONCILE = `create
+join pod-1
+edit poison-8
+rest
+deny configmaps
+edit good-6
+show leader configmaps
+pass leader
+answer leader ok
+answer leader ok
+answer leader ok
+show leader policies
+forget
+pass leader
+show leader policies
+answer leader ok
+rest`;
+
+test('a policy that is deleted during its reconcile leaves no assignment for a sidecar that reconnects', async () => {
+  const { failure, log } = await retell(DELETED_DURING_RECONCILE.split('\n'), false);
+  assert.equal(failure, null);
+  assert.doesNotMatch(log.slice(log.indexOf('> forget')).join('\n'), /pod-1 <- /);
+});
