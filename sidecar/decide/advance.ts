@@ -45,7 +45,7 @@ import {
   type WorkResult,
 } from '../state/work.ts';
 import { markDraining, separateDraining } from './draining.ts';
-import { enterStep, isReloadedBySwap } from './enter-step.ts';
+import { enterStep, isReloadedBySwap, passesUntold } from './enter-step.ts';
 import { advanceBack, endLeaving, failTry, leaveTry, resumeBack } from './go-back.ts';
 import { endAsApplied, endAsUntold, forgetTry, markUnsure } from './tries.ts';
 
@@ -316,8 +316,12 @@ function resumeReload(
   if ((currentTry.step === 'fire' && isIdempotent) || (mayBeUnchecked && reloadsOnSwap))
     return enterStep(state, currentTry, now);
   // An app that was never told may pass `verify.http` on its old config. It starts no new workers.
-  if (mayBeUnchecked && assign.handle.verify?.kind !== 'workers') {
-    const message = 'unknown: the sidecar was restarted during the check or the reload';
+  const isUnprovable = mayBeUnchecked
+    ? assign.handle.verify?.kind !== 'workers'
+    : passesUntold(assign.handle);
+  if (isUnprovable) {
+    const work = mayBeUnchecked ? 'the check or the reload' : 'the reload';
+    const message = `unknown: the sidecar was restarted during ${work}`;
     return failTry(state, currentTry, { message, appReached: true }, now);
   }
   const isComplete = assign.handle.verify === null && isReloadedBySwap(state.journal, assign);

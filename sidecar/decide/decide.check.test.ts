@@ -1,4 +1,4 @@
-/** A sidecar that restarts while `handle.check` runs. See ../testing/fake-pod.ts for `pod`. */
+/** A sidecar that restarts around a check or a signal. See ../testing/fake-pod.ts for `pod`. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -44,4 +44,28 @@ test('new workers show that the check has passed', () => {
   crashInCheck(pod, { ...SIGNAL, verify: { kind: 'workers' } }, 'after');
   pod.settle();
   assert.deepEqual([outcomes(pod), pod.fires], [['r2 applied Confirmed'], ['r2 2.1']]);
+});
+
+const UNCHECKED = { kind: 'signal', signal: 'SIGHUP', process: 'app', container: null };
+
+test('an answer without `equals` confirms no signal that may not have been sent', () => {
+  const pod = aRunningPod();
+  crashInCheck(pod, { ...UNCHECKED, verify: ANSWERS });
+  if (pod.pending() === 'verify') pod.finish({ kind: 'proved' });
+  pod.settle();
+  assert.deepEqual(outcomes(pod), [
+    'r2 refused unknown: the sidecar was restarted during the reload; back on r1',
+  ]);
+});
+
+test('nor does it confirm the way back', () => {
+  const pod = aRunningPod();
+  pod.post(assigned('r2', '2.1', { handle: { ...UNCHECKED, verify: ANSWERS } }));
+  finishUntil(pod, 'verify');
+  pod.finish(failed('it answered 500'));
+  finishUntil(pod, 'fire');
+  pod.crash('before');
+  if (pod.pending() === 'verify') pod.finish({ kind: 'proved' });
+  pod.settle();
+  assert.match(outcomes(pod).join(), /whether the app is back is unknown$/);
 });

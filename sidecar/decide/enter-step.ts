@@ -9,7 +9,7 @@
  *    A listed try never begins again: see `hasFired`.
  */
 
-import { type Assign, isRollback } from '../../lib/protocol/protocol.ts';
+import { type Assign, type Handle, isRollback } from '../../lib/protocol/protocol.ts';
 import { runnerFor } from '../handles/index.ts';
 import {
   type DiskRevision,
@@ -80,6 +80,12 @@ function formatTryId({ content, attempt }: Assign): string {
  */
 export function isReloadedBySwap({ booted }: Journal, { handle }: Assign): boolean {
   return booted && runnerFor(handle).reloadsOnSwap === true;
+}
+
+/** `verify.http` without `equals` also passes for an app that was never told to reload. */
+export function passesUntold(handle: Handle): boolean {
+  const { verify } = handle;
+  return verify?.kind === 'http' && verify.equals === null && !runnerFor(handle).reloadsOnSwap;
 }
 
 function workForStep(currentTry: Try, journal: Journal, now: number): Work {

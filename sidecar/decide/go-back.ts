@@ -18,7 +18,7 @@ import {
 } from '../state/journal.ts';
 import { type Decision, type Failure, type SidecarState, withEffects } from '../state/work.ts';
 import { markDraining } from './draining.ts';
-import { enterStep, isReloadedBySwap } from './enter-step.ts';
+import { enterStep, isReloadedBySwap, passesUntold } from './enter-step.ts';
 import { endAsApplied, endAsRefused, forgetTry, markUnsure, startNext } from './tries.ts';
 
 /**
@@ -188,7 +188,8 @@ export function resumeBack(
     }
     case 'fireBack':
     case 'verifyBack': {
-      if (currentTry.assign.handle.verify !== null)
+      const { handle } = currentTry.assign;
+      if (handle.verify !== null && !passesUntold(handle))
         return enterStep(markUnsure(state), { ...currentTry, step: 'verifyBack', since: now }, now);
       const after = `the sidecar was restarted on the way back to ${describeLastGood(state.journal)}, so whether the app is back is unknown`;
       return endAsRefused(state, currentTry, after, true, now);
