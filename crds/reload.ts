@@ -10,7 +10,7 @@ import {
   objectOf,
   time,
 } from './kind.ts';
-import { changeName, objectName } from './names.ts';
+import { changeName, DNS_LABEL, objectName } from './names.ts';
 import {
   AcknowledgedActions,
   Outcome,
@@ -66,6 +66,12 @@ export const ReloadSpec = ruled(
     helm: z
       .object({
         release: z.string().max(253).describe('The name of the release.'),
+        namespace: z
+          .string()
+          .max(63)
+          .regex(DNS_LABEL)
+          .optional()
+          .describe("The release's namespace, if it is not that of the policy."),
         revision: z
           .int()
           .min(1)

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { adviseRevert } from './advise-revert.ts';
-import { findServingRevision, helmRevisionAt, listEdits } from './last-edit.ts';
+import { findServingRevision, helmRevisionAt, listEdits, readChange } from './last-edit.ts';
 
 for (const [manager, workload, command] of [
   ['helm', 'deployment/web', 'helm rollback store -n shop REVISION'],
@@ -99,3 +99,33 @@ test('an edit belongs to the Helm revision that began last before it', () => {
   const revisions = [3999, 4000, 5999].map((at) => helmRevisionAt(HELM_HISTORY, at));
   assert.deepEqual(revisions, [undefined, 4, 5]);
 });
+
+test('a template that was edited by hand soon after an upgrade leaves that upgrade serving', () => {
+  const edits = [{ manager: 'kubectl-set', time: new Date(5100).toISOString(), isTemplate: true }];
+  const status = { memory: { leftStable: { at: 5200 } } };
+  assert.equal(findServingRevision(HELM_HISTORY, status, edits), 5);
+  // The same edit is older than revision 6, so it does not explain a later change.
+  assert.equal(findServingRevision(HELM_HISTORY, { memory: { leftStable: { at: 6200 } } }, edits), 5);
+});
+
+for (const [annotated, advised] of [
+  ['platform', 'platform'],
+  ['x; touch y', 'shop'],
+])
+  test(`a release of the namespace "${annotated}" is rolled back in ${advised}`, async () => {
+    const annotations = {
+      'meta.helm.sh/release-name': 'store',
+      'meta.helm.sh/release-namespace': annotated,
+    };
+    const managedFields = [{ manager: 'helm', fieldsV1: { 'f:data': {} } }];
+    const listed = [];
+    const kube = {
+      get: async () => ({ metadata: { annotations, managedFields } }),
+      list: async (path) => (listed.push(path), { items: [] }),
+    };
+    const status = { observedSources: [{ kind: 'ConfigMap', name: 'web' }] };
+    const policy = { metadata: { namespace: 'shop', name: 'web' }, spec: { targets: {} }, status };
+    const advice = adviseRevert(await readChange(kube, policy));
+    assert.match(advice, new RegExp(`helm rollback store -n ${advised} REVISION$`));
+    assert.deepEqual(listed, [`/api/v1/namespaces/${advised}/secrets`]);
+  });

@@ -7,6 +7,8 @@ export type Change = {
   /** The field manager that made the change. */
   readonly manager: string | undefined;
   readonly helmRelease: string | undefined;
+  /** The namespace of that release. Default: the policy's. */
+  readonly helmNamespace?: string | undefined;
   /** The revision of that release which the pods on stable run. */
   readonly servingRevision?: number | undefined;
   /** The workload, if its pod template has changed. */
@@ -25,12 +27,13 @@ export function adviseRevert(change: Change, { isOnPage = false } = {}): string 
   const { namespace, policy, manager = '', helmRelease = 'RELEASE', workload } = change;
   if (GITOPS_MANAGER.test(manager))
     return `revert the commit that ${manager} applied: git revert COMMIT`;
+  const rollback = `helm rollback ${helmRelease} -n ${change.helmNamespace ?? namespace}`;
   // By default, Helm goes back by one revision. After two bad upgrades in a row, that would restore
   // the first of them.
   if (manager === 'helm')
     return change.servingRevision === undefined
-      ? `go back to the last good revision in \`helm history\`: helm rollback ${helmRelease} -n ${namespace} REVISION`
-      : `go back to Helm revision ${change.servingRevision}, which is serving: helm rollback ${helmRelease} -n ${namespace} ${change.servingRevision}`;
+      ? `go back to the last good revision in \`helm history\`: ${rollback} REVISION`
+      : `go back to Helm revision ${change.servingRevision}, which is serving: ${rollback} ${change.servingRevision}`;
   const diff = `kubectl reload diff ${policy} -n ${namespace}`;
   if (workload !== undefined) {
     const undo = `kubectl rollout undo ${workload} -n ${namespace}`;

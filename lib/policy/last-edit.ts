@@ -4,6 +4,7 @@
  * each with its own rights. An object that the caller may not read tells nothing.
  */
 
+import { DNS_LABEL } from '../../crds/names.ts';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
@@ -24,6 +25,7 @@ import type { Change } from './advise-revert.ts';
 import { rememberedIn } from './policy-status.ts';
 
 export const HELM_RELEASE = 'meta.helm.sh/release-name';
+const HELM_NAMESPACE = 'meta.helm.sh/release-namespace';
 const RELEASE_NAME = /^[a-z0-9]([-.a-z0-9]{0,51}[a-z0-9])?$/;
 /** Flux upgrades a release with Helm's library, which writes the same records. */
 export const HELM_MANAGERS: readonly string[] = ['helm', 'helm-controller'];
@@ -67,14 +69,16 @@ async function readHelm(
   status: ReloadPolicyStatus,
   recorded: Reload['spec']['helm'],
   edits: readonly Edit[],
-): Promise<Pick<Change, 'helmRelease' | 'servingRevision'>> {
+): Promise<Pick<Change, 'helmRelease' | 'helmNamespace' | 'servingRevision'>> {
   // A source may belong to another Helm release, such as that of a database.
-  const helmRelease =
-    recorded?.release ?? edits.findLast((it) => it.manager === 'helm')?.helmRelease;
+  const last = edits.findLast((it) => it.manager === 'helm');
+  const helmRelease = recorded?.release ?? last?.helmRelease;
+  const helmNamespace = recorded?.namespace ?? last?.helmNamespace;
+  const release = { helmRelease, helmNamespace };
   if (helmRelease === undefined || recorded?.serving !== undefined)
-    return { helmRelease, servingRevision: recorded?.serving };
-  const revisions = await listHelmRevisions(kube, namespace, helmRelease);
-  return { helmRelease, servingRevision: findServingRevision(revisions, status) };
+    return { ...release, servingRevision: recorded?.serving };
+  const revisions = await listHelmRevisions(kube, helmNamespace ?? namespace, helmRelease);
+  return { ...release, servingRevision: findServingRevision(revisions, status, edits) };
 }
 
 /** `workloads` has names such as `Deployment web`. The result is oldest first. */
@@ -115,10 +119,13 @@ export function listEdits(objects: readonly ManagedObject[]): readonly Edit[] {
 function listEditsOf({ metadata: { managedFields = [], annotations } }: ManagedObject) {
   // Anybody who may edit the object can write this text, and we print it in a command.
   const helmRelease = RELEASE_NAME.exec(annotations?.[HELM_RELEASE] ?? '')?.[0];
+  // A chart may put its objects into another namespace than that of its release.
+  const helmNamespace = DNS_LABEL.exec(annotations?.[HELM_NAMESPACE]?.slice(0, 63) ?? '')?.[0];
+  const release = { helmRelease, helmNamespace };
   return managedFields.flatMap(({ manager, time = '', fieldsV1 = {} }) => {
     const isTemplate = 'f:template' in (fieldsV1['f:spec'] ?? {});
     const isContent = ['f:data', 'f:binaryData', 'f:stringData'].some((field) => field in fieldsV1);
-    return isTemplate || isContent ? [{ manager, time, isTemplate, helmRelease }] : [];
+    return isTemplate || isContent ? [{ manager, time, isTemplate, ...release }] : [];
   });
 }
 
@@ -169,12 +176,18 @@ const HELM_APPLIES_MS = 300_000;
 export function findServingRevision(
   revisions: readonly HelmRevision[],
   { memory }: ReloadPolicyStatus,
+  edits: readonly Pick<Edit, 'manager' | 'time' | 'isTemplate'>[] = [],
 ): number | undefined {
   if (memory?.leftStable === undefined || memory.leftStable.backAt !== undefined) return undefined;
-  const { at, manager = 'helm' } = memory.leftStable;
+  const { at } = memory.leftStable;
   const atThatTime = revisions.findLast(({ createdAt }) => createdAt <= at);
   if (atThatTime === undefined) return undefined;
-  const isByHelm = HELM_MANAGERS.includes(manager);
+  // The status has no manager for a new template.
+  const template = edits.findLast(({ isTemplate, time }) => {
+    const editedAt = Date.parse(time);
+    return isTemplate && editedAt >= atThatTime.createdAt && editedAt <= at;
+  });
+  const isByHelm = HELM_MANAGERS.includes(memory.leftStable.manager ?? template?.manager ?? 'helm');
   // `kubectl set env` or another release may have made the change. That revision is then serving.
   if (isByHelm && at > atThatTime.createdAt + HELM_APPLIES_MS) return undefined;
   const serving = isByHelm ? atThatTime.number - 1 : atThatTime.number;

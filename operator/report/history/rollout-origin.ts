@@ -29,17 +29,20 @@ export async function readOrigin(
   const edited = sources
     .filter((it) => changedBy !== undefined && findSource(fromSources, it)?.digest !== it.digest)
     .map((it) => ({ ...it, name: objectFor(status.memory?.names, it) }));
-  const last = (await readEdits(kube, namespace, edited, workloads)).at(-1);
+  const edits = await readEdits(kube, namespace, edited, workloads);
+  const last = edits.at(-1);
   if (last?.manager === undefined) return {};
   const editor = { changedBy: changedBy ?? cut(last.manager, MANAGER_MAX) };
   const release = last.helmRelease;
   if (release === undefined || !HELM_MANAGERS.includes(last.manager)) return editor;
 
-  const revisions = await listHelmRevisions(kube, namespace, release);
+  const { helmNamespace = namespace } = last;
+  const revisions = await listHelmRevisions(kube, helmNamespace, release);
   const revision = helmRevisionAt(revisions, Date.parse(last.time));
-  const serving = findServingRevision(revisions, status);
+  const serving = findServingRevision(revisions, status, edits);
   const numbers = { ...(revision && { revision }), ...(serving && { serving }) };
-  return { ...editor, helm: { release: cut(release, MANAGER_MAX), ...numbers } };
+  const elsewhere = helmNamespace !== namespace && { namespace: helmNamespace };
+  return { ...editor, helm: { release: cut(release, MANAGER_MAX), ...elsewhere, ...numbers } };
 }
 
 /** The change as the Reload has recorded it. */
@@ -49,6 +52,7 @@ export function recallChange({ spec }: Reload, { metadata, status }: ReloadPolic
     policy: metadata.name,
     manager: spec.changedBy,
     helmRelease: spec.helm?.release,
+    helmNamespace: spec.helm?.namespace,
     servingRevision: spec.helm?.serving,
     workload: listReleased(status, spec.rollout)[0]?.toLowerCase().replace(' ', '/'),
     hasEdit: spec.revision !== spec.from,
