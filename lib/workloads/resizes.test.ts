@@ -70,6 +70,20 @@ for (const [title, versions, starts] of [
     [10, 21],
   ],
   [
+    'so is a crash after a resize that had to wait, and needed no restart',
+    [
+      { ...FIRST, cpu: '2', isPending: true },
+      { ...FIRST, cpu: '2' },
+      { ...RESTARTED, memory: '64Mi', cpu: '2' },
+    ],
+    [10, 21],
+  ],
+  [
+    'so is a crash after a resize that was taken back',
+    [LARGER, { ...LARGER, isPending: true }, FIRST, { ...RESTARTED, memory: '64Mi' }],
+    [10, 21],
+  ],
+  [
     'so is a kill for lack of memory',
     [LARGER, { ...RESTARTED, lastState: ended(10, 20, 'OOMKilled') }],
     [10, 21],

@@ -19,7 +19,9 @@ import { type Container, containersIn, type Referring } from './pod-spec.ts';
 /** A container that a resize restarts. */
 export type Resizable = {
   readonly name: string;
-  /** A digest of the requests and limits whose change restarts it. */
+  /** When its latest run started. */
+  readonly start: number | undefined;
+  /** A digest of that run's requests and limits, as far as a change of them restarts it. */
   readonly size: string;
   /** The start times of the runs that a resize has ended, or will end. A status shows two runs. */
   readonly runs: readonly number[];
@@ -54,12 +56,14 @@ function followResizes(
   return containers.slice(0, MAX_CONTAINERS).map((container) => {
     const { name, resources: { requests, limits } = {} } = container;
     const amounts = listRestarting(container).map((it) => [requests?.[it], limits?.[it]]);
-    const size = shortHash(JSON.stringify(amounts), 8);
-    const last = known.get(name) ?? { size, runs: [] };
-    const current = startsOf([{ running: statuses.get(name)?.state?.running }]);
-    const others = last.runs.filter((start) => !current.includes(start));
-    if (isPending) return { name, size: 'pending', runs: others };
-    return { name, size, runs: size === last.size ? last.runs : [...others, ...current].slice(-2) };
+    const wanted = shortHash(JSON.stringify(amounts), 8);
+    const last = known.get(name) ?? { name, start: undefined, size: wanted, runs: [] };
+    const [start] = startsOf([{ running: statuses.get(name)?.state?.running }]);
+    if (start === undefined) return last;
+    const size = start === last.start || isPending ? last.size : wanted;
+    const others = last.runs.filter((it) => it !== start);
+    const willRestart = size !== wanted && !isPending;
+    return { name, start, size, runs: willRestart ? [...others, start].slice(-2) : others };
   });
 }
 
