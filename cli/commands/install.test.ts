@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { Command } from 'commander';
+import { sayFailed } from '../install/machine.ts';
 import { aMachine } from '../install/testing/a-machine.ts';
 import { install, runInstall } from './install.ts';
 
@@ -40,13 +41,42 @@ test('--context and --kubeconfig choose the cluster, and the plan names it', asy
   assert.equal(machine.env['HELM_KUBECONTEXT'], 'prod');
 });
 
-test("a released chart replaces the images of the last install, and the user's values come after", async (t) => {
-  const image = { repository: 'example.com/a', tag: '', digest: DIGEST };
-  const outputs = { 'show values': JSON.stringify({ image, sidecar: { image }, replicas: 2 }) };
+const RELEASED = { 'show chart': 'name: fleet-reload' };
+
+test('a released chart keeps the deployed values, and stores no image names', async (t) => {
+  const image = { repository: 'example.com/a', tag: '', digest: DIGEST, pullPolicy: 'Always' };
+  const outputs = {
+    ...RELEASED,
+    'helm list': 'fleet-reload',
+    'helm history': '[{"revision":3,"status":"deployed"},{"revision":4,"status":"failed"}]',
+    '--revision=3': JSON.stringify({ image, sidecar: { image }, replicas: 3 }),
+  };
   const { commands, machine } = await run(t, '--chart new.tgz -f package.json', { outputs });
-  assert.match(commands.join(), /^helm upgrade .* new.tgz .*=images.json --values=package.json /);
-  const written: unknown = JSON.parse(readFileSync(`${machine.folder}/images.json`, 'utf8'));
-  assert.deepEqual(written, { image, sidecar: { image } });
+  assert.match(commands.join(), /--reset-values --values=installed.json .* --values=package.json /);
+  const written: unknown = JSON.parse(readFileSync(`${machine.folder}/installed.json`, 'utf8'));
+  const kept = { image: { pullPolicy: 'Always' } };
+  assert.deepEqual(written, { ...kept, sidecar: kept, replicas: 3 });
+});
+
+test('a first install of a released chart stores no values', async (t) => {
+  const { machine } = await run(t, '--chart new.tgz', { outputs: RELEASED });
+  assert.equal(readFileSync(`${machine.folder}/installed.json`, 'utf8'), '{}');
+});
+
+test('an install whose webhook is not reached fails, although Helm is content', async (t) => {
+  const outputs = { '--dry-run=server': 'leader' };
+  const { outcome, messages } = await run(t, '--no-build', { outputs });
+  assert.equal(outcome.exitCode, 1);
+  assert.match(outcome.stderr.join(), /new pods are not protected/);
+  assert.doesNotMatch(messages.join(), /is ready/);
+});
+
+test('a failed command shows no Helm value, and no URL of values', () => {
+  const args = ['upgrade', '--set=env[0].value=hunter2', '--values=https://me:hunter2@a.example'];
+  assert.equal(
+    sayFailed('helm', [...args, '--values=mine.yaml']),
+    'This command failed: helm upgrade --set=… --values=https://… --values=mine.yaml',
+  );
 });
 
 test("a pipeline's own variables neither confirm an install nor choose a registry", async (t) => {
@@ -60,7 +90,7 @@ test("a pipeline's own variables neither confirm an install nor choose a registr
 test('--dry-run changes nothing, drops the hooks, and says that its images are in no registry', async (t) => {
   const deployment = 'kind: Deployment\nimage: localhost/fleet-reload-operator:dev';
   const job = 'kind: Job\nmetadata:\n  annotations:\n    helm.sh/hook: post-delete';
-  const outputs = { 'helm template': `---\n${deployment}\n---\n${job}` };
+  const outputs = { 'helm template': `Pulled: a.example/chart:1\n---\n${deployment}\n---\n${job}` };
   const { outcome, commands } = await run(t, '--dry-run -n shared', { outputs });
   assert.deepEqual([outcome.stdout, commands], [`${deployment}\n`, []]);
   assert.match(outcome.stderr.join(), /--images-only/);
@@ -92,6 +122,7 @@ for (const [line, message] of [
 
 for (const [line, message] of [
   ['--operator-image a:1', /give both/],
+  ['--set replicas=1,sidecar.image.tag=2', /add --no-build/],
   ['-f missing.yaml', /no file of values missing.yaml/],
   ['--chart other.tgz', /not a chart of Fleet Reload/],
 ] as const)

@@ -26,6 +26,8 @@ type Flags = InstallOptions & {
 
 const WITHOUT_BUILD = ['build', 'operatorImage', 'sidecarImage', 'chart', 'dryRun'];
 
+const IMAGE_VALUE = /(^|,)(sidecar\.)?image\.(repository|tag|digest)=/;
+
 const buildOption = (flags: string, description: string) =>
   new Option(flags, description).conflicts(WITHOUT_BUILD);
 const listOption = (flags: string, description: string) =>
@@ -108,6 +110,8 @@ export async function runInstall(machine: Machine, flags: Flags): Promise<Outcom
       return done(`--operator-image=${operator} --sidecar-image=${sidecar}\n`);
     }
     const build = flags.build && !flags.operatorImage && !flags.chart;
+    if (build && flags.set?.some((it) => IMAGE_VALUE.test(it)))
+      return misused('a build would replace the image that --set names: add --no-build');
     await installChart(machine, { ...flags, build });
     return done('');
   } catch (error) {

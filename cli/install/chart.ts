@@ -1,8 +1,7 @@
 /** Chooses the chart and its values, and renders it as plain manifests. */
 
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { parse } from 'yaml';
 import { type ImageRef, imageValues } from './images.ts';
 import type { Machine } from './machine.ts';
 import { SetupError } from './setup-error.ts';
@@ -20,6 +19,7 @@ export type ChartOptions = {
 
 export const RELEASE = 'fleet-reload';
 export const DEFAULT_NAMESPACE = 'fleet-reload-system';
+const OUR_NAME = /^name: fleet-reload$/m;
 
 /** The arguments that `helm upgrade` and `helm template` share. */
 export async function chartArgs(machine: Machine, options: ChartOptions): Promise<string[]> {
@@ -33,33 +33,16 @@ export async function chartArgs(machine: Machine, options: ChartOptions): Promis
       'This copy of the plugin came without the chart. Name the chart of a release with --chart, or use the npm package.',
     );
   await provideTool(machine, 'helm', OLDEST_HELM);
-  const files = options.chart === undefined ? values : [writeOwnImages(machine, chart), ...values];
+  if (options.chart !== undefined && !OUR_NAME.test(machine.read('helm', 'show', 'chart', chart)))
+    throw new SetupError(`${chart} is not a chart of Fleet Reload.`);
   return [
     RELEASE,
     chart,
     `--namespace=${namespace}`,
-    ...files.map((file) => `--values=${file}`),
+    ...values.map((file) => `--values=${file}`),
     ...set.map((value) => `--set=${value}`),
     ...(operatorImage && sidecarImage ? imageValues(operatorImage, sidecarImage) : []),
   ];
-}
-
-/**
- * Writes a file of values with the chart's own images. An upgrade keeps the values of the last
- * install, so without this file the new chart would run the old images.
- */
-function writeOwnImages(machine: Machine, chart: string): string {
-  type Values = { image?: Partial<ImageRef>; sidecar?: Values } | null;
-  const values = parse(machine.read('helm', 'show', 'values', chart)) as Values;
-  const nameOf = ({ repository, tag, digest }: Partial<ImageRef> = {}) => ({
-    image: { repository, tag, digest },
-  });
-  if (!values?.image || !values.sidecar?.image)
-    throw new SetupError(`${chart} is not a chart of Fleet Reload.`);
-  const file = join(machine.folder, 'images.json');
-  const images = { ...nameOf(values.image), sidecar: nameOf(values.sidecar.image) };
-  writeFileSync(file, JSON.stringify(images));
-  return file;
 }
 
 /** Renders the chart for kubectl, Argo CD or Flux. It asks no cluster. */
@@ -83,8 +66,10 @@ const HELM_METADATA =
 
 /** Splits the output of `helm template`, and removes what only Helm understands. */
 export function toPlainDocuments(rendered: string): readonly string[] {
+  // For a chart in a registry, Helm 4.2 begins with lines such as `Pulled:`, which are no manifest.
   return rendered
     .split(/^---\n/m)
+    .filter((document) => /^kind: /m.test(document))
     .flatMap(withoutHook)
     .map((document) => document.replaceAll(HELM_METADATA, '').trim())
     .filter((document) => document !== '');

@@ -3,8 +3,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { GROUP } from '../../crds/kind.ts';
+import { awaitWebhook } from './await-webhook.ts';
 import { type ChartOptions, chartArgs, RELEASE } from './chart.ts';
 import { deliverImage, type ImageRef, imageValues } from './images.ts';
+import { keepValuesWithoutImages } from './installed-values.ts';
 import { confirm, type Machine } from './machine.ts';
 import { createPodReporter } from './pod-progress.ts';
 import { SetupError } from './setup-error.ts';
@@ -20,10 +22,7 @@ export type InstallOptions = ChartOptions & {
 
 const MANAGED_BY = 'app.kubernetes.io/managed-by';
 
-/**
- * Ends when the next pod would be protected: Helm waits for the operator, which becomes Ready only
- * after the API server has reached the webhook.
- */
+/** Ends when the next pod would be protected. */
 export async function install(machine: Machine, options: InstallOptions): Promise<void> {
   const { namespace } = options;
   const chart = await chartArgs(machine, options);
@@ -40,9 +39,11 @@ export async function install(machine: Machine, options: InstallOptions): Promis
   const args = [
     'upgrade',
     '--install',
+    ...(options.chart === undefined
+      ? ['--reset-then-reuse-values']
+      : keepValuesWithoutImages(machine, namespace)),
     ...chart,
     '--create-namespace',
-    '--reset-then-reuse-values',
     // kubectl shares the ownership of the fields that it applied, so Helm 4 could not change the
     // CRDs. Helm 3 ignores that ownership, and has neither flag. Helm 4 forces only on the server's
     // side, which is not its default for a release of Helm 3.
@@ -59,7 +60,7 @@ To see whether another install is running, or pods cannot start:
     helm status ${RELEASE} -n ${namespace}
     kubectl describe pods -n ${namespace}`);
   }
-  machine.say('Fleet Reload is ready. The next pod in a labelled namespace is protected.');
+  await awaitWebhook(machine, namespace);
 }
 
 /** Builds the images, and pushes or loads them, if the user agrees. */

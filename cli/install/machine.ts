@@ -8,6 +8,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline/promises';
+import { setTimeout } from 'node:timers/promises';
 import { downloadHere } from './download.ts';
 import { SetupError } from './setup-error.ts';
 
@@ -32,6 +33,7 @@ export type Machine = {
   succeeds(program: string, ...args: readonly string[]): boolean;
   /** Fetches a tool into our cache, and returns its path. */
   download(program: string): Promise<string>;
+  pause(ms: number): Promise<void>;
   say(text: string): void;
   /** Returns null if there is no terminal. */
   ask(question: string): Promise<string | null>;
@@ -82,6 +84,10 @@ export async function runOnThisMachine<T>(
       succeeds: (program, ...args) =>
         spawnSync(pathOf(program), args, { env: process.env }).status === 0,
       download: (program) => downloadHere(program, architecture, interrupt.signal),
+      pause: (ms) =>
+        setTimeout(ms, undefined, { signal: interrupt.signal }).catch(() => {
+          throw new SetupError('Interrupted.');
+        }),
       say,
       ask,
     });
@@ -95,6 +101,12 @@ export function pathOf(program: string, env: Machine['env'] = process.env): stri
   return { kubectl: env['KUBECTL'], helm: env['HELM'], kind: env['KIND'] }[program] || program;
 }
 
+/** A Helm value, or the URL of a file of values, may contain a password. */
+export function sayFailed(program: string, args: readonly string[]): string {
+  const shown = args.map((arg) => arg.replace(/^(--set=|--values=\w+:\/\/).*/s, '$1…'));
+  return `This command failed: ${[program, ...shown].join(' ')}`;
+}
+
 function runWatching(
   onTick: () => void,
   program: string,
@@ -103,7 +115,7 @@ function runWatching(
   const ticks = setInterval(onTick, TICK_MS);
   return new Promise<void>((resolve, reject) => {
     const fail = (cause: string) =>
-      reject(new SetupError(`This command failed: ${program} ${args.join(' ')}\n${cause}`.trim()));
+      reject(new SetupError(`${sayFailed(program, args)}\n${cause}`.trim()));
     spawn(pathOf(program), args, { stdio: 'inherit', env: process.env })
       .on('error', ({ message }) => fail(message))
       .on('exit', (status) => (status === 0 ? resolve() : fail('')));
@@ -115,7 +127,7 @@ function runQuietly(program: string, ...args: readonly string[]): void {
   const { status, stdout, stderr, error } = spawnSync(pathOf(program), args, options);
   if (status === 0) return;
   const cause = error?.message ?? `${stdout}${stderr}`.trim().split('\n').slice(-40).join('\n');
-  throw new SetupError(`This command failed: ${program} ${args.join(' ')}\n${cause}`);
+  throw new SetupError(`${sayFailed(program, args)}\n${cause}`);
 }
 
 function execute(program: string, args: readonly string[], output: 'inherit' | 'pipe'): string {
@@ -128,13 +140,14 @@ function execute(program: string, args: readonly string[], output: 'inherit' | '
   });
   if (status === 0) return stdout;
   const cause = error?.message ?? stderr?.trim().split('\n').slice(-10).join('\n') ?? '';
-  throw new SetupError(`This command failed: ${program} ${args.join(' ')}\n${cause}`.trim());
+  throw new SetupError(`${sayFailed(program, args)}\n${cause}`.trim());
 }
 
 async function ask(question: string): Promise<string | null> {
   if (!process.stdin.isTTY) return null;
+  // The question goes to stderr, because a script may capture stdout.
   // No `using`: the plugin also runs on Node 22.
-  const terminal = createInterface({ input: process.stdin, output: process.stdout });
+  const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C and Ctrl-D reject the question.
   return await terminal
     .question(question)

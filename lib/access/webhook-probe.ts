@@ -17,6 +17,11 @@ export type ProbeTarget = 'webhook' | 'leader';
 /** One call may be lost, or go to a replica that has just died. */
 const TRIES = 3;
 
+export function buildProbeLease(target: ProbeTarget): object {
+  const metadata = { name: 'webhook-probe', labels: { [PROBE_LABEL]: target } };
+  return { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata };
+}
+
 /**
  * Throws if the dry run is rejected. Our entry fails open, so an error says nothing about the
  * webhook.
@@ -27,7 +32,7 @@ export async function probeWebhook(
   signal?: AbortSignal,
   target: ProbeTarget = 'webhook',
 ): Promise<boolean> {
-  const lease = { metadata: { name: 'webhook-probe', labels: { [PROBE_LABEL]: target } } };
+  const lease = buildProbeLease(target);
   const options = { query: { dryRun: 'All' }, signal };
   for (let tries = 0; tries < TRIES; tries += 1) {
     const { metadata } = await kube.create<KubeObject>(pathIn(LEASES, namespace), lease, options);

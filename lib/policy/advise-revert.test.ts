@@ -105,7 +105,10 @@ test('a template that was edited by hand soon after an upgrade leaves that upgra
   const status = { memory: { leftStable: { at: 5200 } } };
   assert.equal(findServingRevision(HELM_HISTORY, status, edits), 5);
   // The same edit is older than revision 6, so it does not explain a later change.
-  assert.equal(findServingRevision(HELM_HISTORY, { memory: { leftStable: { at: 6200 } } }, edits), 5);
+  assert.equal(
+    findServingRevision(HELM_HISTORY, { memory: { leftStable: { at: 6200 } } }, edits),
+    5,
+  );
 });
 
 for (const [annotated, advised] of [

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { PROBE_ANSWER } from '../../../lib/access/webhook-probe.ts';
 import type { Machine } from '../machine.ts';
 import { SetupError } from '../setup-error.ts';
 
@@ -22,6 +23,7 @@ export function aMachine(t: TestContext, options: Options = {}) {
   const outputs = Object.entries({
     'current-context': 'kind-dev',
     'engine.sh': 'docker',
+    '--dry-run=server': PROBE_ANSWER,
     ...options.outputs,
   });
   const folder = mkdtempSync(join(tmpdir(), 'machine-'));
@@ -49,6 +51,7 @@ export function aMachine(t: TestContext, options: Options = {}) {
     read: (...words) => outputs.find(([key]) => words.join(' ').includes(key))?.[1] ?? '',
     succeeds: (...words) => !failing?.test(words.join(' ')),
     download: (program) => Promise.resolve(`/cache/${program}`),
+    pause: () => Promise.resolve(),
     say: (text) => void messages.push(text),
     ask: () => Promise.resolve(answer),
   };

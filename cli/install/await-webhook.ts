@@ -1,0 +1,45 @@
+/**
+ * The last step of an install. Helm has waited for the pods, but only those of a first install wait
+ * for the webhook. A second try, or an upgrade to a blocked port, would end green.
+ */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { buildProbeLease, PROBE_ANSWER, PROBE_LABEL } from '../../lib/access/webhook-probe.ts';
+import type { Machine } from './machine.ts';
+import { SetupError } from './setup-error.ts';
+
+/** A new leader may need 15 s to take over the Lease. */
+const TRIES = 20;
+const PAUSE_MS = 2_000;
+
+/** Waits until the API server reaches the webhook, and the webhook reaches the leader. */
+export async function awaitWebhook(machine: Machine, namespace: string): Promise<void> {
+  const file = join(machine.folder, 'probe.json');
+  writeFileSync(file, JSON.stringify(buildProbeLease('leader')));
+  const probe = [
+    'create',
+    '--dry-run=server',
+    `--namespace=${namespace}`,
+    `--filename=${file}`,
+    `--output=go-template={{index .metadata.labels "${PROBE_LABEL}"}}`,
+  ];
+  for (let tries = 0; tries < TRIES; tries += 1) {
+    try {
+      if (machine.read('kubectl', ...probe) === PROBE_ANSWER)
+        return machine.say(
+          'Fleet Reload is ready. The next pod in a labelled namespace is protected.',
+        );
+    } catch (error) {
+      if (!(error instanceof SetupError)) throw error;
+      // An admission rule may reject the dry run. That says nothing about the webhook.
+      return machine.say(
+        `Fleet Reload is installed, but we could not check its webhook.\n${error.message}`,
+      );
+    }
+    await machine.pause(PAUSE_MS);
+  }
+  throw new SetupError(
+    'The chart is installed, but new pods are not protected: the API server does not reach the webhook, or the webhook does not reach the leader. Run kubectl reload doctor, and check firewalls and NetworkPolicies.',
+  );
+}

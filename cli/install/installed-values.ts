@@ -1,0 +1,35 @@
+/**
+ * A released chart names its own images. The values of the last install must not override them. Nor
+ * may we store the new names as values: a later `helm upgrade` would keep them for a newer chart.
+ */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { RELEASE } from './chart.ts';
+import type { Machine } from './machine.ts';
+
+type Values = { image?: Record<string, unknown> | null; sidecar?: Values | null };
+type Revision = { readonly revision: number; readonly status: string };
+
+/** Helm's arguments in place of `--reset-then-reuse-values`. The user's values must follow them. */
+export function keepValuesWithoutImages(machine: Machine, namespace: string): readonly string[] {
+  const values = readValues(machine, namespace);
+  for (const image of [values.image, values.sidecar?.image])
+    for (const key of ['repository', 'tag', 'digest']) delete image?.[key];
+  const file = join(machine.folder, 'installed.json');
+  writeFileSync(file, JSON.stringify(values));
+  return ['--reset-values', `--values=${file}`];
+}
+
+/** The values that Helm would reuse: those of the deployed revision, or else of the last one. */
+function readValues(machine: Machine, namespace: string): Values {
+  const helm = (...args: readonly string[]) =>
+    machine.read('helm', ...args, `--namespace=${namespace}`);
+  // `helm history` fails alike for a missing release and for an outage, which must lose no values.
+  const states = ['--deployed', '--failed', '--pending'];
+  if (helm('list', '--short', `--filter=^${RELEASE}$`, ...states) === '') return {};
+  const history = JSON.parse(helm('history', RELEASE, '--output=json')) as readonly Revision[];
+  const current = history.findLast(({ status }) => status === 'deployed') ?? history.at(-1);
+  const json = helm('get', 'values', RELEASE, `--revision=${current?.revision}`, '--output=json');
+  return (JSON.parse(json) as Values | null) ?? {};
+}
