@@ -53,6 +53,10 @@ export type Progress =
       readonly message: string;
     };
 
+export function isPending({ kind }: Progress): boolean {
+  return kind === 'unseen' || kind === 'waits';
+}
+
 /** Reads from the conditions whether the pods run the current content of the sources. */
 export function judgeProgress(
   policy: ReloadPolicy,

@@ -1,7 +1,7 @@
 /**
- * Judges the workloads of a Helm release, for `kubectl reload wait --release`. Right after a
- * `helm upgrade`, a policy's status may still describe the previous pod template, and it does not
- * say which template it has seen. So each verdict is checked against the workload's own status.
+ * Judges workloads for `kubectl reload wait`. Right after a `helm upgrade` or a `kubectl apply`, a
+ * policy's status may still describe the previous pod template. So each verdict is checked against
+ * the workload's own status.
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
@@ -17,7 +17,14 @@ import { type Cluster, listAll } from './cluster.ts';
 import { listPolicies } from './objects.ts';
 import { getNamespace } from './operators.ts';
 import { listPods } from './pods.ts';
-import { type Goal, judgeProgress, type Progress, readSourceVersions } from './progress.ts';
+import {
+  type Goal,
+  isPending,
+  judgeProgress,
+  type Progress,
+  readSourceVersions,
+  type SourceVersions,
+} from './progress.ts';
 import { formatWorkload, listWorkloads, type NamedWorkload, releaseOf } from './workloads.ts';
 
 export type WorkloadProgress = {
@@ -50,7 +57,38 @@ export async function judgeRelease(
   return await Promise.all(entries);
 }
 
-/** Takes the policy's verdict, unless the workload shows that it is premature or out of date. */
+/**
+ * The verdict of one policy. An older change must not block it, so a workload counts only while its
+ * controller is bringing in a new template. Without the right to list workloads, the policy alone
+ * decides.
+ */
+export async function judgePolicy(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+  versions: SourceVersions,
+  goal: Goal,
+): Promise<Progress> {
+  const progress = judgeProgress(policy, versions, { goal });
+  if (isPending(progress) || goal === 'undone') return progress;
+  const all = (await listWorkloads(cluster).catch(nullIf('Forbidden'))) ?? [];
+  const policiesOf = indexPolicies([policy]);
+  const changing = all.filter(
+    (it) => isUpdating(it) && policiesOf(readProtectable(it.kind, it)).length > 0,
+  );
+  const verdicts = await Promise.all(
+    changing.map((workload) => checkVerdict(cluster, workload, policy, progress)),
+  );
+  return verdicts.find(({ kind }) => kind === 'failed') ?? verdicts[0] ?? progress;
+}
+
+function isUpdating(workload: NamedWorkload): boolean {
+  const { wanted, isChanging, isOnDelete, isPaused } = stripWorkload(workload.kind, workload);
+  if (isChanging) return true;
+  if (isOnDelete || isPaused) return false;
+  // An only pod counts as updated as soon as it exists.
+  return !isUpdated(workload, wanted) || (wanted > 0 && countPods(workload).available === 0);
+}
+
 async function judgeWithPolicy(
   cluster: Cluster,
   workload: NamedWorkload,
@@ -59,7 +97,16 @@ async function judgeWithPolicy(
 ): Promise<Progress> {
   const versions = await readSourceVersions(cluster, policy);
   const progress = judgeProgress(policy, versions, { hasWorkload: true, goal });
-  if (progress.kind === 'unseen' || progress.kind === 'waits') return progress;
+  return isPending(progress) ? progress : await checkVerdict(cluster, workload, policy, progress);
+}
+
+/** Takes the policy's verdict, unless the workload shows that it is premature or out of date. */
+async function checkVerdict(
+  cluster: Cluster,
+  workload: NamedWorkload,
+  policy: ReloadPolicy,
+  progress: Progress,
+): Promise<Progress> {
   const unfinished = findUnfinished(workload);
   if (unfinished?.kind === 'unseen') return unfinished;
   // Even if the policy is done, the workload's controller may still be updating pods.
@@ -106,13 +153,11 @@ function succeeded(message: string): Progress {
 function findUnfinished(workload: NamedWorkload): Progress | null {
   const { wanted, isChanging, isOnDelete, isPaused } = stripWorkload(workload.kind, workload);
   if (isChanging) return { kind: 'unseen', message: 'its controller has not seen the change yet' };
-  const { updated, available, total } = countPods(workload);
-  const partition = workload.spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
-  // A StatefulSet does not update pods below its partition. `total` includes old surplus pods.
-  const isUpdated = updated >= Math.max(wanted, total) - partition;
-  if (isUpdated && available >= wanted) return null;
+  const { updated, available } = countPods(workload);
+  const hasNewPods = isUpdated(workload, wanted);
+  if (hasNewPods && available >= wanted) return null;
   const message = `${updated} of ${wanted} pods are updated, and ${available} are available`;
-  if (!isUpdated && (isOnDelete || isPaused)) {
+  if (!hasNewPods && (isOnDelete || isPaused)) {
     const cause = isPaused ? 'it is paused' : 'its strategy is OnDelete';
     return {
       kind: 'unprotected',
@@ -125,6 +170,13 @@ function findUnfinished(workload: NamedWorkload): Progress | null {
   return isStuck
     ? { kind: 'failed', message: `its progress deadline has passed: ${message}` }
     : { kind: 'waits', message };
+}
+
+/** A StatefulSet does not update pods below its partition. `total` includes old surplus pods. */
+function isUpdated(workload: NamedWorkload, wanted: number): boolean {
+  const { updated, total } = countPods(workload);
+  const partition = workload.spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
+  return updated >= Math.max(wanted, total) - partition;
 }
 
 /** A DaemonSet names its counts differently from a Deployment or StatefulSet. */

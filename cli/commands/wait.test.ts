@@ -167,6 +167,33 @@ test('wait --release reports a failure even if its details cannot be read', asyn
   assert.equal(outcome?.exitCode, 1);
 });
 
+const SETTLED = { observedGeneration: 2, replicas: 3, updatedReplicas: 3, availableReplicas: 3 };
+
+for (const [app, spec, status, exitCode, when] of [
+  ['web', {}, {}, 0, 'its workload is at rest'],
+  ['web', {}, { observedGeneration: 1 }, 6, 'the controller has not seen a new template'],
+  ['web', {}, { replicas: 4, updatedReplicas: 1 }, 6, 'a new template is on its way'],
+  ['web', {}, { availableReplicas: 0 }, 6, 'no pod of the new template is available'],
+  ['web', {}, { availableReplicas: 2 }, 0, 'one pod is unavailable, which the policy accepts'],
+  ['web', { paused: true }, { updatedReplicas: 0 }, 0, 'the new template is paused'],
+  ['api', {}, { updatedReplicas: 1 }, 0, 'another workload is updating'],
+] as const)
+  test(`wait for a Healthy policy ends with ${exitCode} if ${when}`, async () => {
+    const template = { metadata: { labels: { app } }, spec: { containers: [] } };
+    const deployment = {
+      metadata: { name: app, generation: 2 },
+      spec: { replicas: 3, template, ...spec },
+      status: { ...SETTLED, ...status },
+    };
+    const get = async (path: string) => (path.includes('/reloadpolicies/') ? DONE : null);
+    const list = async (path: string) => ({
+      metadata: {},
+      items: path.endsWith('/deployments') ? [deployment] : [],
+    });
+    const outcome = await waitWithClient({ get, list }, 'web', '--timeout=0s');
+    assert.equal(outcome?.exitCode, exitCode, outcome?.stderr.join());
+  });
+
 const UNCONFIRMED = aPolicy({ ...DONE.status, pods: { ...counts, confirmed: 0, told: 4 } }, 'web', {
   gates: { http: [{ name: 'orders', port: 80, path: '/orders' }] },
 });
@@ -276,7 +303,8 @@ test('wait warns against a rollback if the errors may be those of a revoked logi
 
 async function waitWithClient(calls: object, ...args: string[]): Promise<Outcome | undefined> {
   const outcomes: Outcome[] = [];
-  const kube = { ...calls, close: async () => {} } as Kube;
+  const list = async () => ({ metadata: {}, items: [] });
+  const kube = { list, ...calls, close: async () => {} } as unknown as Kube;
   await createProgram({
     open: async () => ({ kube, namespace: 'shop' }),
     end: (outcome) => void outcomes.push(outcome),

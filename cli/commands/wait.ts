@@ -15,12 +15,12 @@ import { getPolicy, resolvePolicy } from '../cluster/objects.ts';
 import {
   GOALS,
   type Goal,
-  judgeProgress,
+  isPending,
   type Progress,
   readSourceVersions,
 } from '../cluster/progress.ts';
 import { describeUnread } from '../cluster/reads.ts';
-import { judgeRelease, type WorkloadProgress } from '../cluster/release.ts';
+import { judgePolicy, judgeRelease, type WorkloadProgress } from '../cluster/release.ts';
 import { createProgressView, type ProgressView } from '../show/wait-progress.ts';
 import { describeError, done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { type ClusterCall, multiClusterCommand, runInEach, timeoutOption } from './command.ts';
@@ -73,7 +73,7 @@ export const wait = multiClusterCommand<Options>(
       timeoutOption('how long to wait at most', '10m'),
     ],
     exitCodes:
-      '0 all pods run the edit, or the workload is scaled to zero and nothing has tried the edit; 1 the edit failed, here or earlier in its fleet, or was undone, or pods fail, or the verdict could not be read, as after a connection or login error; 2 the command line is wrong; 3 all pods have the new files, but nothing confirmed that the apps loaded them (set handle.verify, or use --allow-unconfirmed; a gate does not count), or running pods get the edit only when they restart; 4 a later edit has replaced this one; 5 the pods are not protected, so nothing has judged the edit on them; 6 --timeout has passed (this does not stop the rollout); 7 all pods have the edit, but it passed with more errors than on stable (nothing was rolled back; use --allow-more-errors if you expect them).',
+      '0 all pods run the edit (a mounted Live source is not checked), or the workload is scaled to zero and nothing has tried the edit; 1 the edit failed, here or earlier in its fleet, or was undone, or pods fail, or the verdict could not be read, as after a connection or login error; 2 the command line is wrong; 3 all pods have the new files, but nothing confirmed that the apps loaded them (set handle.verify, or use --allow-unconfirmed; a gate does not count), or running pods get the edit only when they restart; 4 a later edit has replaced this one; 5 the pods are not protected, so nothing has judged the edit on them; 6 --timeout has passed (this does not stop the rollout); 7 all pods have the edit, but it passed with more errors than on stable (nothing was rolled back; use --allow-more-errors if you expect them).',
   },
   (call) => waitInCluster(call, new AbortController(), createProgressView(call.progressScreen)),
   (call) => {
@@ -262,7 +262,7 @@ async function checkEdit(
   const policy = await getPolicy(cluster, name);
   const versions = await readSourceVersions(cluster, policy);
   const edit = previous.edit ?? (await readEdit(cluster, versions));
-  const progress = judgeProgress(policy, versions, { goal });
+  const progress = await judgePolicy(cluster, policy, versions, goal);
   if (progress.kind === 'unseen') return { policy, progress, edit, isSuperseded: false };
 
   const revision = policy.status?.sourceRevision;
@@ -283,7 +283,8 @@ async function checkChange(
 ): Promise<WaitState> {
   const policy = await resolvePolicy(cluster, name);
   if (policy !== null && policy.spec.change === change) {
-    const progress = judgeProgress(policy, await readSourceVersions(cluster, policy), { goal });
+    const versions = await readSourceVersions(cluster, policy);
+    const progress = await judgePolicy(cluster, policy, versions, goal);
     return { policy, progress, edit: null, isSuperseded: false };
   }
   const message =
@@ -292,10 +293,6 @@ async function checkChange(
       : `its spec.change is ${policy.spec.change ?? 'not set'}`;
   const hadArrived = previous.policy?.spec.change === change;
   return { policy, progress: { kind: 'unseen', message }, edit: null, isSuperseded: hadArrived };
-}
-
-function isPending({ kind }: Progress): boolean {
-  return kind === 'unseen' || kind === 'waits';
 }
 
 function adviseGet({ metadata: { name, namespace } }: ReloadPolicy): string {
