@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { BACKUP_LABEL } from './backup-labels.ts';
+import { BACKUP_LABEL, withBackupAnnotations } from './backup-labels.ts';
 import { labelsForCopy } from './source-kinds.ts';
 
 for (const [key, isCopied] of [
@@ -25,4 +25,11 @@ for (const [key, isCopied] of [
 test("the chart's admission policy allows the same labels", () => {
   const policy = readFileSync('charts/fleet-reload/templates/account.yaml', 'utf8');
   assert.ok(policy.includes(`"(?i)${BACKUP_LABEL.source.replaceAll('\\/', '/')}"`));
+});
+
+test('an exclusion by annotation counts as a label, unless no label could look like that', () => {
+  const skip = { 'stork.libopenstorage.org/skip-resource': 'true' };
+  const annotations = { ...skip, note: 'x', backup: 'not at night', 'Example.com/backup': 'no' };
+  const labels = { team: 'shop' };
+  assert.deepEqual(withBackupAnnotations({ labels, annotations }), { ...labels, ...skip });
 });

@@ -1,6 +1,10 @@
-/** The labels that decide whether a backup takes an object. A copy has those of its source. */
+/**
+ * The labels that decide whether a backup takes an object. A copy has those of its source. Some
+ * tools read an annotation instead, so a copy has each of them as a label and as an annotation.
+ */
 
-import type { Labels } from '../kube/client.ts';
+import { LABEL_KEY, LABEL_VALUE } from '../../crds/names.ts';
+import type { Labels, Metadata } from '../kube/client.ts';
 
 /**
  * Velero has a fixed label. With Kasten, Trilio, KubeStash and most other tools, users choose one,
@@ -20,4 +24,13 @@ export function pickBackupLabels(labels: Labels = {}): Labels {
   return Object.fromEntries(
     found.toSorted((a, b) => rank(a) - rank(b)).slice(0, MAX_BACKUP_LABELS),
   );
+}
+
+/** An object's labels, and its annotations such as `stork.libopenstorage.org/skip-resource`. */
+export function withBackupAnnotations(object: Pick<Metadata, 'labels' | 'annotations'>): Labels {
+  // An annotation allows more than a label, and the API server would refuse the whole copy.
+  const marks = Object.entries(pickBackupLabels(object.annotations)).filter(
+    ([key, value]) => LABEL_KEY.test(key) && value.length <= 63 && LABEL_VALUE.test(value),
+  );
+  return { ...Object.fromEntries(marks), ...object.labels };
 }

@@ -15,6 +15,7 @@ import { isKube, KubeError } from '../kube/errors.ts';
 import { createExpiring } from '../limits/limiters.ts';
 import { Problem } from '../text/problem.ts';
 import { MANAGED_BY, PIN_SUFFIX, shortHash } from '../workloads/pod-marks.ts';
+import { pickBackupLabels } from './backup-labels.ts';
 import {
   createWeakCache,
   type DigestKeys,
@@ -344,6 +345,7 @@ export function createRevisions(
     } else if (recentlyCreated.get(cacheKey)) return null;
     try {
       const annotations = {
+        ...pickBackupLabels(labels),
         [SOURCE_ANNOTATION]: name,
         [KEY_ANNOTATION]: keyFingerprint(namespace),
       };

@@ -9,6 +9,7 @@ import { namespaceOf } from '../kube/cache.ts';
 import type { Kube, Labels } from '../kube/client.ts';
 import { cut } from '../text/cut.ts';
 import { shortHash } from '../workloads/pod-marks.ts';
+import { withBackupAnnotations } from './backup-labels.ts';
 import type { SourceFile } from './content.ts';
 import {
   editorOf,
@@ -156,7 +157,7 @@ export function createSourceCache(
       // Only a Secret can be a renewal. A ConfigMap's editor must not skip windows by an
       // annotation.
       isRenewed: kind === 'Secret' && isRenewed(raw.metadata),
-      labels: labelsForCopy(kind, raw.metadata.labels ?? {}, labelRules),
+      labels: labelsForCopy(kind, withBackupAnnotations(raw.metadata), labelRules),
     };
     objects.set(sourceKey, object);
     return object;

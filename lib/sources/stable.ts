@@ -9,6 +9,7 @@ import type { Kube, Labels } from '../kube/client.ts';
 import { isRefused } from '../kube/errors.ts';
 import { Problem } from '../text/problem.ts';
 import { POLICY_LABEL } from '../workloads/pod-marks.ts';
+import { pickBackupLabels } from './backup-labels.ts';
 import {
   type DigestKeys,
   digestOf,
@@ -277,6 +278,7 @@ async function writeObject(
   const existing = await kube.get<SourceData>(path);
   const { labels } = metadataOf(stable, 'stable', copied);
   const annotations = {
+    ...pickBackupLabels(copied),
     ...ownAnnotations,
     ...(digest === null && { [ABSENT_ANNOTATION]: 'true' }),
   };

@@ -146,10 +146,12 @@ for (const [kind, object] of [
       shop.state.labels = labels;
       shop.collector.schedule('shop');
       await shop.pass(3_000);
-      const marks = shop
-        .copies()
-        .map(({ metadata }) => metadata.labels?.['velero.io/exclude-from-backup']);
-      assert.deepEqual([marks.length, marks.filter(Boolean).length], [3, count]);
+      for (const field of ['labels', 'annotations'] as const) {
+        const marks = shop
+          .copies()
+          .map(({ metadata }) => metadata[field]?.['velero.io/exclude-from-backup']);
+        assert.deepEqual([marks.length, marks.filter(Boolean).length], [3, count]);
+      }
     }
   });
 

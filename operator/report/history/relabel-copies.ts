@@ -37,8 +37,9 @@ export function findOutdatedLabels(
   return [...bySource].flatMap(([source, ofSource]) => {
     const wanted = source === undefined ? null : findWanted(namespace, kind, source, context);
     if (wanted === null) return [];
+    const isOutdated = (marks?: Labels) => !isDeepStrictEqual(pickBackupLabels(marks), wanted);
     return ofSource
-      .filter(({ metadata }) => !isDeepStrictEqual(pickBackupLabels(metadata.labels), wanted))
+      .filter(({ metadata }) => isOutdated(metadata.labels) || isOutdated(metadata.annotations))
       .map(({ metadata }) => ({ name: metadata.name, wanted }));
   });
 }
@@ -64,9 +65,13 @@ function findWanted(
 async function writeLabels(path: string, wanted: Labels, { kube, log }: ReportContext) {
   const copy = await kube.get<SourceData>(path);
   if (copy === null) return;
-  const outdated = pickBackupLabels(copy.metadata.labels);
-  const others = Object.entries(copy.metadata.labels ?? {}).filter(([key]) => !(key in outdated));
-  const metadata = { ...copy.metadata, labels: { ...Object.fromEntries(others), ...wanted } };
+  const update = (marks: Labels = {}) => {
+    const outdated = pickBackupLabels(marks);
+    const others = Object.entries(marks).filter(([key]) => !(key in outdated));
+    return { ...Object.fromEntries(others), ...wanted };
+  };
+  const { labels, annotations } = copy.metadata;
+  const metadata = { ...copy.metadata, labels: update(labels), annotations: update(annotations) };
   try {
     await kube.replace(path, { ...copy, metadata });
   } catch (error) {

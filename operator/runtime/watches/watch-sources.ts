@@ -6,7 +6,7 @@ import type { Source } from '../../../crds/source.ts';
 import { namespaceOf } from '../../../lib/kube/cache.ts';
 import type { KubeObject, Labels } from '../../../lib/kube/client.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
-import { pickBackupLabels } from '../../../lib/sources/backup-labels.ts';
+import { pickBackupLabels, withBackupAnnotations } from '../../../lib/sources/backup-labels.ts';
 import { COPY_LABEL } from '../../../lib/sources/revisions.ts';
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import { watchedNamespaces } from '../../observe/installation/rights.ts';
@@ -22,9 +22,10 @@ import type { WatchTools } from './watch-tools.ts';
  */
 const KEPT_PREFIX = '+';
 
-function toCached({ metadata: { labels, resourceVersion } }: KubeObject): string {
+function toCached({ metadata }: KubeObject): string {
+  const { labels, resourceVersion } = metadata;
   if (labels?.[COPY_LABEL] !== undefined) return KEPT_PREFIX + resourceVersion;
-  const json = JSON.stringify(pickBackupLabels(labels));
+  const json = JSON.stringify(pickBackupLabels(withBackupAnnotations(metadata)));
   return json === '{}' ? resourceVersion : `${resourceVersion} ${json}`;
 }
 

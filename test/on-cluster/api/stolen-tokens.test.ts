@@ -143,12 +143,19 @@ test("the operator's token changes only the backup labels of a copy", async () =
       metadata: { name, ...metadata },
       data,
     });
-    await operator.create(at(SHOP, plural), aCopy({ labels: { ...labels, ...excluded } }), DRY);
+    await operator.create(
+      at(SHOP, plural),
+      aCopy({ labels: { ...labels, ...excluded }, annotations: excluded }),
+      DRY,
+    );
     // A restore adds labels that the operator could not set.
     const restored = { ...labels, 'velero.io/restore-name': 'monday' };
     await admin.create(at(SHOP, plural), aCopy({ labels: restored }));
     const path = at(SHOP, `${plural}/${name}`);
-    await operator.replace(path, aCopy({ labels: { ...restored, ...excluded } }));
+    await operator.replace(
+      path,
+      aCopy({ labels: { ...restored, ...excluded }, annotations: excluded }),
+    );
     await operator.replace(path, aCopy({ labels: restored }));
     for (const other of [
       aCopy({ labels: { ...restored, ...excluded } }, { a: 'Yg==' }),
