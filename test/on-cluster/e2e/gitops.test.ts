@@ -159,7 +159,8 @@ withTwoPods(
       runAction(testApp, rollout, 'promote', { wave: 'two' }),
       /must be a number/,
     );
-    await runAction(testApp, rollout, 'promote');
+    await assert.rejects(runAction(testApp, rollout, 'promote'), /or the word all/);
+    await runAction(testApp, rollout, 'promote', { wave: 'all' });
     const { status } = await testApp.ended(rollout);
     assert.equal(status?.outcome, 'Succeeded', status?.message);
     await testApp.serves('v2');
