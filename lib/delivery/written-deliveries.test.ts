@@ -40,6 +40,9 @@ for (const [kind, app, spec, harm] of [
   ['Deployment', { image: 'redis' }, {}, 'HoldsState'],
   ['Rollout', { image: 'redis' }, { strategy: { canary: {} } }, 'HoldsState'],
   ['DaemonSet', { image: 'redis' }, {}, 'HoldsState'],
+  ['Deployment', { image: 'memcached' }, {}, 'HoldsState'],
+  ['Deployment', { image: 'rabbitmq' }, {}, 'HoldsState'],
+  ['Deployment', { image: 'mariadb' }, {}, 'HoldsState'],
   ['DaemonSet', {}, surging(0), 'NoneUnavailable'],
   ['DaemonSet', {}, surging('0%'), 'NoneUnavailable'],
 ] as const)

@@ -1,0 +1,4 @@
+name: cassandra
+images: [cassandra, scylla]
+commands: [cassandra]
+holdsState: true

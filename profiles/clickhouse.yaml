@@ -1,0 +1,4 @@
+name: clickhouse
+images: [clickhouse, clickhouse-server]
+commands: [clickhouse-server]
+holdsState: true

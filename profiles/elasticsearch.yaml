@@ -1,0 +1,4 @@
+name: elasticsearch
+images: [elasticsearch, opensearch]
+commands: [elasticsearch, opensearch]
+holdsState: true

@@ -1,0 +1,4 @@
+name: etcd
+images: [etcd]
+commands: [etcd]
+holdsState: true

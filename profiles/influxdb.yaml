@@ -1,0 +1,4 @@
+name: influxdb
+images: [influxdb]
+commands: [influxd]
+holdsState: true

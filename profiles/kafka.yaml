@@ -1,0 +1,4 @@
+name: kafka
+images: [kafka, redpanda]
+commands: [kafka-server-start.sh]
+holdsState: true

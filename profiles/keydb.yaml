@@ -1,0 +1,4 @@
+name: keydb
+images: [keydb, dragonfly]
+commands: [keydb-server, dragonfly]
+holdsState: true

@@ -1,0 +1,4 @@
+name: memcached
+images: [memcached]
+commands: [memcached]
+holdsState: true

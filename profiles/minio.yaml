@@ -1,0 +1,4 @@
+name: minio
+images: [minio]
+commands: [minio]
+holdsState: true

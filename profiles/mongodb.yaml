@@ -1,0 +1,4 @@
+name: mongodb
+images: [mongo, mongodb, mongodb-community-server]
+commands: [mongod]
+holdsState: true

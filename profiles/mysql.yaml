@@ -1,0 +1,4 @@
+name: mysql
+images: [mysql, mysql-server, mariadb, percona-server]
+commands: [mysqld, mariadbd]
+holdsState: true

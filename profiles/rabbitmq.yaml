@@ -1,0 +1,4 @@
+name: rabbitmq
+images: [rabbitmq]
+commands: [rabbitmq-server]
+holdsState: true

@@ -1,0 +1,4 @@
+name: zookeeper
+images: [zookeeper]
+commands: [zkServer.sh]
+holdsState: true
