@@ -7,6 +7,7 @@ cd "$ROOT"
 
 # Installing packages and the audit wait for the network, so other checks run meanwhile.
 start_job shell hack/make/shell.sh
+start_job languages hack/make/other-languages.sh
 packages
 start_job audit node hack/release/audit.ts
 # The product must compile without its tests. This runs beside the generators, which use one core.
@@ -31,9 +32,10 @@ step tsc --project cli/dashboard/tsconfig.page.json
 step oxlint --type-aware
 step knip --no-progress
 step biome check
-echo "── the types of the source without its tests, shellcheck, shfmt and the audit"
+echo "── the types of the source without its tests, the other languages, and the audit"
 finish_job source
 finish_job shell
+finish_job languages
 finish_job audit
 echo "── static: $(passed $SECONDS)"
 NO_SKIPS=1 exec hack/make/all-tests.sh
