@@ -138,7 +138,7 @@ serviceAccount:
   # Annotations for the ServiceAccount that the chart creates.
   annotations: {}
 
-# Resource requests and limits for the operator. 10,000 connected sidecars use up to 900 MB.
+# Resource requests and limits for the operator. The limit is enough for 10,000 connected sidecars.
 resources:
   requests: { cpu: 50m, memory: 128Mi }
   limits: { memory: 1536Mi }

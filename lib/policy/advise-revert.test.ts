@@ -121,14 +121,17 @@ for (const [annotated, advised] of [
       'meta.helm.sh/release-namespace': annotated,
     };
     const managedFields = [{ manager: 'helm', fieldsV1: { 'f:data': {} } }];
-    const listed = [];
+    const listed: string[] = [];
     const kube = {
       get: async () => ({ metadata: { annotations, managedFields } }),
-      list: async (path) => (listed.push(path), { items: [] }),
+      list: async (path: string) => {
+        listed.push(path);
+        return { items: [] };
+      },
     };
     const status = { observedSources: [{ kind: 'ConfigMap', name: 'web' }] };
     const policy = { metadata: { namespace: 'shop', name: 'web' }, spec: { targets: {} }, status };
-    const advice = adviseRevert(await readChange(kube, policy));
+    const advice = adviseRevert(await readChange(kube as never, policy as never));
     assert.match(advice, new RegExp(`helm rollback store -n ${advised} REVISION$`));
     assert.deepEqual(listed, [`/api/v1/namespaces/${advised}/secrets`]);
   });

@@ -196,7 +196,7 @@ export type Handle = {
 };
 
 /**
- * The first sidecars would ignore the field `check`, and reload the app without it. They refuse a
+ * Sidecars of 0.1.0 would ignore the field `check`, and reload the app without it. They refuse a
  * kind that they do not know, such as `signal+check`.
  */
 export const WITH_CHECK = '+check';
@@ -341,7 +341,7 @@ export type Hello = {
    * that one again.
    */
   readonly trusts: string | null;
-  /** Absent before the app may have started, and from the first sidecars. */
+  /** Absent before the app may have started, and from sidecars of 0.1.0. */
   readonly reads?: Reads | undefined;
 };
 
@@ -364,7 +364,7 @@ export type GateQuestion = {
   readonly timeoutMs: number;
 };
 
-/** Makes the sidecar run the command of a gate. The first sidecars ignore this frame. */
+/** Makes the sidecar run the command of a gate. Sidecars of 0.1.0 ignore this frame. */
 export type GateCommand = PodCommand & {
   readonly type: 'run';
   readonly id: number;

@@ -174,6 +174,11 @@ spec:
                       description: The name of the release.
                       type: string
                       maxLength: 253
+                    namespace:
+                      description: The release's namespace, if it is not that of the policy.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      maxLength: 63
                     revision:
                       description: The revision that made the change. Absent if the operator cannot read it.
                       type: integer

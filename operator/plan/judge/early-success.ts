@@ -22,8 +22,9 @@ import { probesAnswerAt } from './await-probes.ts';
 import { judgeGates } from './measured-gates.ts';
 
 /**
- * The watch after a shortened bake does not hold the next change. That change also needs pods on
- * stable, for its gates to compare with. A candidate under suspicion does not become stable.
+ * After a short first bake, the last wave is watched for longer. If r3 comes during that watch of
+ * r2, r2 becomes stable at once, so that the gates of r3 have stable pods to compare with. That
+ * needs a pass from each gate of r2.
  */
 export function mayEndWatch(view: ActiveView): boolean {
   if (view.policy.onNewRevision === 'Finish') return false;
