@@ -110,4 +110,6 @@ for (const [type, reason, state, template, expected, why] of [
       judged.map(({ progress }) => progress.kind),
       [expected],
     );
+    if (type === 'Ready' && expected === 'waits')
+      assert.match(judged[0]?.progress.message ?? '', /available \(web-a: .*image/);
   });

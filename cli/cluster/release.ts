@@ -110,7 +110,8 @@ async function checkVerdict(
   const unfinished = findUnfinished(workload);
   if (unfinished?.kind === 'unseen') return unfinished;
   // Even if the policy is done, the workload's controller may still be updating pods.
-  if (progress.kind !== 'failed') return unfinished ?? progress;
+  if (progress.kind !== 'failed')
+    return unfinished === null ? progress : await withTrouble(cluster, policy, unfinished);
 
   if (await isFailedTemplateReplaced(cluster, workload, policy))
     return { kind: 'unseen', message: 'the operator has not judged the new pod template yet' };
@@ -120,6 +121,19 @@ async function checkVerdict(
   if (!arePodsFailing || unfinished?.kind !== 'waits') return progress;
   const isAtFault = await hasFailingNewPod(cluster, workload, policy);
   return isAtFault ? progress : { ...progress, kind: 'waits' };
+}
+
+/** A new image alone has no rollout of ours, so only the pods tell why it does not come up. */
+async function withTrouble(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+  unfinished: Progress,
+): Promise<Progress> {
+  const pods = (await listPods(cluster, policy).catch(nullIf('Forbidden'))) ?? [];
+  const [cause] = pods.flatMap(({ name, trouble }) =>
+    trouble ? `${name}: ${trouble.message}` : [],
+  );
+  return cause ? { ...unfinished, message: `${unfinished.message} (${cause})` } : unfinished;
 }
 
 /** Whether a pod of the newest template is failing. Unscheduled pods do not count. */

@@ -7,7 +7,7 @@ import { awaitWebhook } from './await-webhook.ts';
 import { type ChartOptions, chartArgs, RELEASE } from './chart.ts';
 import { deliverImage, type ImageRef, imageValues } from './images.ts';
 import { keepValuesWithoutImages } from './installed-values.ts';
-import { confirm, type Machine } from './machine.ts';
+import { confirm, type Machine, withAdvice } from './machine.ts';
 import { createPodReporter } from './pod-progress.ts';
 import { SetupError } from './setup-error.ts';
 import { describeContext, describeTarget, selectContext, selectTarget } from './target.ts';
@@ -56,7 +56,7 @@ export async function install(machine: Machine, options: InstallOptions): Promis
   } catch (error) {
     if (!(error instanceof SetupError)) throw error;
     throw new SetupError(`${error.message}
-To see whether another install is running, or pods cannot start:
+If Helm has timed out, or another install is running, see:
     helm status ${RELEASE} -n ${namespace}
     kubectl describe pods -n ${namespace}`);
   }
@@ -71,7 +71,8 @@ export async function deliverImages(
 ): Promise<readonly [operator: ImageRef, sidecar: ImageRef]> {
   if (!existsSync(join(machine.root, 'Dockerfile')))
     throw new SetupError('This copy of the plugin cannot build images. Use the npm package.');
-  const engine = findEngine(machine);
+  const advice = 'To keep the installed images, or to use those of your values, add --no-build.';
+  const engine = withAdvice(advice, () => findEngine(machine));
   await provideTool(machine, 'kubectl');
   const target = await selectTarget(machine, context);
   await confirm(machine, `${describeTarget(target)}\n${question}`);

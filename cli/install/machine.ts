@@ -42,9 +42,9 @@ export type Machine = {
 const TICK_MS = 3_000;
 
 /** If `step` fails, the error ends with `advice`. */
-export function withAdvice(advice: string, step: () => void): void {
+export function withAdvice<T>(advice: string, step: () => T): T {
   try {
-    step();
+    return step();
   } catch (error) {
     throw error instanceof SetupError ? new SetupError(`${error.message}\n${advice}`) : error;
   }
