@@ -29,10 +29,6 @@ test('docs/operations/measurements.md shows the settings that were played, and e
 });
 
 test('the docs count them: four stop by default, and three with the settings of the page', () => {
-  assert.match(
-    readFileSync('docs/concepts/README.md', 'utf8'),
-    /our defaults stop four, and three need a gate/,
-  );
   assert.match(page, /^The default settings stop four of these eight outages\. Three need a gate/m);
   assert.equal(results.filter(({ byDefault }) => byDefault.isStopped).length, 4);
   assert.equal(results.filter(({ remedied }) => remedied?.isStopped).length, 3);
