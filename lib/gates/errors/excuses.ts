@@ -90,9 +90,11 @@ function hasEnded(test: Test): boolean {
   const { intervals, total } = test;
   if (isCalm(test, recentCounts(test))) return true;
   if (intervals.length < MIN_INTERVALS || total.canary.errors < MANY_ERRORS) return false;
-  const last = intervals.slice(-MIN_INTERVALS);
-  const worstFirst = last.toSorted((a, b) => b.canary.errors - a.canary.errors);
-  return isCalm(test, sumCounts(worstFirst.slice(1)));
+  return isCalm(test, sumWithoutWorst(intervals.slice(-MIN_INTERVALS)));
+}
+
+function sumWithoutWorst(intervals: readonly Counts[]): Counts {
+  return sumCounts(intervals.toSorted((a, b) => b.canary.errors - a.canary.errors).slice(1));
 }
 
 function isCalm({ signal, total }: Test, { canary }: Counts): boolean {
@@ -114,8 +116,11 @@ function isLasting(test: Test): boolean {
 
 /**
  * Each interval counts the same baseline again, so one minute without errors would look like many.
- * The pods are compared with themselves, so no difference between pods is tolerated.
+ * The pods are compared with themselves, so no difference between pods is tolerated. A healthy app
+ * has a burst now and then, which a baseline of one minute often lacks. So the worst interval does
+ * not count.
  */
 function mayBeChanceAgainstBaseline({ signal, total, intervals }: Test): boolean {
-  return mayBeChance(signal, { ...total, stable: intervals.at(-1)?.stable ?? total.stable }, 1);
+  const usual = intervals.length < MIN_INTERVALS ? total : sumWithoutWorst(intervals);
+  return mayBeChance(signal, { ...usual, stable: intervals.at(-1)?.stable ?? total.stable }, 1);
 }

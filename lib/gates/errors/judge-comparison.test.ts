@@ -498,6 +498,13 @@ for (const [why, source, intervals, given, finding] of [
   ['11 errors after a clean baseline', COUNTER, times(11, [1, 40, 0, 160]), BEFORE, undefined],
   ['22 errors after a clean baseline', COUNTER, times(11, SOME), BEFORE, 'MoreErrors'],
   [
+    '11 errors and a burst after a clean baseline',
+    COUNTER,
+    [...times(5, [1, 40, 0, 160]), [11, 40, 0, 160], ...times(6, [1, 40, 0, 160])],
+    BEFORE,
+    undefined,
+  ],
+  [
     'an outage in the last 30 s',
     COUNTER,
     [...times(6, CLEAN), ...times(3, [16, 40, 0, 160])],
