@@ -19,6 +19,7 @@ import type { Reads } from '../lib/protocol/reads.ts';
 import { until } from '../test/support/until.ts';
 import { TIMEOUT_MS as BOOT_TIMEOUT_MS } from './runtime/boot.ts';
 import type { App } from './testing/app.ts';
+import { listening } from './testing/listening.ts';
 import { anAssignment, type Bytes, HUP } from './testing/operator-double.ts';
 import { aPod, type Pod, type Sidecar } from './testing/pod.ts';
 import { IN_MEMORY } from './testing/volume.ts';
@@ -73,6 +74,25 @@ test('the report of what the app has read goes to an operator that asks for it',
   while (reads.content !== content) reads = await pod.operator.next('reads');
   assert.deepEqual(statesIn(reads), expected);
 });
+
+for (const [bodyKey, state, title] of [
+  ['app.conf', 'Unknown', 'an app need not read a file that it gets in the reload request'],
+  [undefined, 'Unread', 'after a request without the file, its read is missing'],
+] as const)
+  test(title, async (t) => {
+    const { pod } = await aRunningPod(t);
+    const port = await listening(t, () => [200]);
+    const request = { port, path: '/config', method: 'POST', headers: [], bodyKey };
+    const { content } = await assign(pod, config('two'), {
+      epoch: [1, 2],
+      attempt: '2.1',
+      watchReadsMs: 1000,
+      handle: { kind: 'http', verify: null, ...request },
+    });
+    let reads = await pod.operator.next('reads');
+    while (reads.content !== content) reads = await pod.operator.next('reads');
+    assert.equal(reads.files[0]?.state, state);
+  });
 
 test('5,000 files of 1 MiB in total are announced in a list, and an edit transfers only the changed file', async (t) => {
   const pod = await aPod(undefined, COMMAND, IN_MEMORY);

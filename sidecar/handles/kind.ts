@@ -77,8 +77,8 @@ export type HandleRunner<Spec extends object> = {
   readonly confirmsEarly?: true;
   /** `fire` runs a command, so a read meanwhile may be that command's, or the app's. */
   readonly mayReadFiles?: true;
-  /** The sidecar gives the app the content of the files, so the app need not read them. */
-  readonly needsNoRead?: true;
+  /** Whether `fire` gives the app the content of this key, so that the app need not read it. */
+  readonly sendsKey?: (handle: Spec, key: string) => boolean;
   /** `findFault` repeats at this interval after it has passed, because a fault can come later. */
   readonly recheckMs?: number;
   /** Parses the fields of this kind in the operator's frame. Throws if one is invalid. */

@@ -31,6 +31,7 @@ import { checkFiles, prepareCheck } from '../handles/exec/check-files.ts';
 import { runnerFor } from '../handles/index.ts';
 import type { HandleContext, PodContext } from '../handles/kind.ts';
 import { createQuote } from '../log/json-log.ts';
+import { nameOf } from '../reads/ledger.ts';
 import type { ReadWatcher } from '../reads/read-watcher.ts';
 import type { DiskRevision, StagedTry } from '../state/journal.ts';
 import { type Effect, failed, type Work, type WorkResult } from '../state/work.ts';
@@ -298,7 +299,8 @@ async function fire(
       ? reads.during('doubtful', () => tell(timeoutMs))
       : tell(timeoutMs));
     if (result.kind !== 'fired') return result;
-    if (runner.needsNoRead) reads.excuse('all');
+    const sent = work.onDisk.files.filter(({ key }) => runner.sendsKey?.(handle, key));
+    reads.excuse(sent.map(nameOf));
     reads.noteFired(runner.reloadsOnSwap === true);
     return result;
   };

@@ -29,6 +29,7 @@ export const http = handleRunner({
     ...readAccess(fields),
   }),
   name: ({ method, path: urlPath }) => `${method} ${urlPath}`,
+  sendsKey: ({ bodyKey }, key) => key === bodyKey,
   findFault: ({ port }, _containerId, { proc }) => checkPort(port, proc),
   precheck: async ({ verify, bodyKey, port }, _containerId, context) => {
     if (verify?.kind === 'workers')

@@ -45,7 +45,7 @@ import {
 } from './servers/server.ts';
 
 export const model = handleRunner({
-  needsNoRead: true,
+  sendsKey: () => true,
   read: readModelHandle,
   name: () => 'the swap of its model',
   findFault: ({ port }, _containerId, { proc }) => checkPort(port, proc),
