@@ -95,3 +95,19 @@ test('the policy is not Healthy while a new pod crashes on the edit of a variabl
   await app.run(60);
   assert.equal(app.status()?.phase, 'Degraded');
 });
+
+for (const [ageMs, lacksEdit, which] of [
+  [5_000, true, 'an older pod may have read the old value'],
+  [0, false, 'a pod that was created with it has the new value'],
+] as const)
+  test(`of containers that start in the second of an edit, ${which}`, async () => {
+    const app = await createWithPassword();
+    const second = Math.floor(app.now() / 1000) * 1000;
+    for (const pod of app.pods())
+      Object.assign(pod, {
+        bornAt: second - ageMs,
+        containers: [{ ...pod.containers[0], starts: [second] }],
+      });
+    await app.write({ password: 'second' });
+    assert.deepEqual(app.summarize(), ['Healthy', lacksEdit]);
+  });

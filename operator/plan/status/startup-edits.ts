@@ -15,13 +15,17 @@ function findPodsWithOldValue(
   pods: readonly PodVitals[],
 ): readonly PodVitals[] {
   const present = values.at(-1)?.digest;
+  // Times are whole seconds. In the second of an edit, only a pod that came with it is believed.
+  const readValue = (start: Millis, bornAt: Millis) =>
+    values.findLast(({ since }) => start > since || isSince(bornAt, since))?.digest;
   // We do not know which container reads the source, so each must have the present value.
-  const isOld = (start: Millis) =>
-    values.findLast(({ since }) => isSince(start, since))?.digest !== present;
   return pods.filter(
-    ({ startsOn, containers }) =>
+    ({ startsOn, containers, bornAt }) =>
       startsOn?.includes(source) &&
-      containers.some(({ starts, endedAt }) => endedAt === null && starts.slice(-1).some(isOld)),
+      containers.some(
+        ({ starts, endedAt }) =>
+          endedAt === null && starts.slice(-1).some((it) => readValue(it, bornAt) !== present),
+      ),
   );
 }
 
