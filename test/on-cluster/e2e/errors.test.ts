@@ -213,7 +213,10 @@ suite('signals and baselines', { concurrency: true }, () => {
   onlyPodStory('an only pod that is far worse than before goes back', async (testApp) => {
     using _ = sendOrders(testApp);
     await waitForTraffic(testApp);
-    assert.match(await refusal(testApp, { failing: 1 }), /\(100 %\); before the change it was 0 %/);
+    assert.match(
+      await refusal(testApp, { failing: 1 }),
+      /\(100 %\)\. Before the change it was 0 %/,
+    );
   });
 
   onlyPodStory('an outage that begins with an edit is not blamed on it', async (testApp) => {

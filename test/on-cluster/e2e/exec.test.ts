@@ -25,7 +25,7 @@ story('a command confirms a good edit, and refuses a typo and a hang on one pod'
   await app.edit('typo');
   const refused = await app.reload('wait');
   assert.equal(refused.status, 1);
-  assert.match(refused.stderr, /the command exited with 3: syntax error in typo;/);
+  assert.match(refused.stderr, /the command exited with 3: syntax error in typo\n/);
   const runs = await Promise.all(app.pods().map(app.runs));
   assert.deepEqual(runs.map(String).toSorted(), ['', 'typo,v1']);
 
@@ -94,7 +94,7 @@ story('the output of a pod with a Secret stays in its container', async (stage) 
   await app.answers('one v1');
   await app.edit('typo');
   const { stderr } = await app.reload('wait');
-  const [, advice = ''] = /exited with 3.*; kubectl (exec .*?) may say why/.exec(stderr) ?? [];
+  const [, advice = ''] = /exited with 3.*\bkubectl (exec .*?) may say why/s.exec(stderr) ?? [];
   const { name } = app.onlyPod().metadata;
   assert.match(await kubectl(advice.split(' ')), /in typo hunter2/);
   const shown = [

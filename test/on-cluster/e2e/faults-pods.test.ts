@@ -54,7 +54,7 @@ story(
       await testApp.until(
         'it is named',
         ({ message }) =>
-          message?.endsWith(`but these pods are not running it yet: ${silent} is away`) ?? false,
+          message?.endsWith(`but these pods are not running it yet: ${silent} is away.`) ?? false,
       );
     });
     await waitUntilAllServe(testApp, 'v2');

@@ -1,6 +1,6 @@
 /**
- * Runs the twelve most diverse pods of real charts. A policy with only targets must deliver an edit
- * of every source that they read.
+ * Runs the twelve most diverse pods of real charts. A policy that asks for restarts, and names no
+ * sources, must deliver an edit of every source that they read.
  */
 
 import assert from 'node:assert/strict';
@@ -99,6 +99,7 @@ const POLICY = {
   metadata: { name: 'web' },
   spec: {
     targets: { selector: { matchLabels: { app: 'web' } } },
+    handle: { restart: {} },
     waves: [
       { upTo: 1, bake: '1s' },
       { upTo: '100%', bake: '0s' },

@@ -62,7 +62,8 @@ story(
     );
     await until(
       'the history says so',
-      async () => /^1 +\S+ +Undone in 2 /m.test((await runPlugin(namespace, 'history web')).stdout),
+      async () =>
+        /^1 +\S+ +\S+ +Undone in 2 /m.test((await runPlugin(namespace, 'history web')).stdout),
       60_000,
     );
   },

@@ -59,7 +59,10 @@ story(
       await shop.apply(configOf('web', `typo ${count}`));
       const failed = await run('wait', 'web');
       assert.equal(failed.status, 1);
-      assert.match(failed.stderr, /refused \S+: sh \d+ exited after SIGHUP; .* -c app --previous /);
+      assert.match(
+        failed.stderr,
+        /refused \S+: sh \d+ exited after SIGHUP\n.* -c app --previous /s,
+      );
       await shop.wait('the Reload has the log', async () => {
         const path = ['-o', 'jsonpath={.status.log.container}'];
         return (await shop.run('get', 'reload', `web-${count}`, ...path)) !== '';
