@@ -199,7 +199,13 @@ test('the app is told only after its check has passed, or on the way back', asyn
   const fire = (content: string, since: number) =>
     new Promise<WorkResult>((resolve) => {
       const assign = { content: 'new', handle, sources: [] };
-      const work = { kind: 'fire', assign, onDisk: { content }, since, timeoutMs: LONG_MS };
+      const work = {
+        kind: 'fire',
+        assign,
+        onDisk: { content, files: [] },
+        since,
+        timeoutMs: LONG_MS,
+      };
       createEffectRunner({
         reads: anIdleWatcher(),
         folders: new Map(),
