@@ -68,7 +68,7 @@ story(
         return (await shop.run('get', 'reload', `web-${count}`, ...path)) !== '';
       });
       const { stdout } = await run('get', 'web');
-      assert.match(stdout, new RegExp(`container app:\\n.*syntax error in typo ${count}`, 's'));
+      assert.match(stdout, new RegExp(`Why: the app logged: syntax error in typo ${count}`));
       await shop.wait('the app is back', () => restarts() === count && shop.pods().every(isReady));
       await shop.answers('one v1');
     }
