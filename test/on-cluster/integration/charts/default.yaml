@@ -1061,15 +1061,17 @@ spec:
         request.resource.resource == 'secrets' && request.namespace == 'fleet-reload-system' && request.operation != 'DELETE'
         && request.name in ['fleet-reload-ca', 'fleet-reload-digest-key', 'fleet-reload-webhook-keys', 'fleet-reload-metrics-token']
         && (oldObject == null || oldObject.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'fleet-reload')
-    # A copy follows the backup labels of its source. Such an update changes nothing else.
+    # A copy follows the backup labels of its source, and has them as annotations, too. Such an update changes nothing else.
     - name: isRelabelling
       expression: >-
         request.operation == 'UPDATE' && variables.markBefore != ''
         && [dyn(object), dyn(oldObject)].all(it, it.all(field, field == 'metadata' || dyn(object)[?field] == dyn(oldObject)[?field]))
-        && object.metadata.?annotations == oldObject.metadata.?annotations && object.metadata.?finalizers == oldObject.metadata.?finalizers
+        && object.metadata.?finalizers == oldObject.metadata.?finalizers
         && object.metadata.?ownerReferences == oldObject.metadata.?ownerReferences
         && [object, oldObject].all(it, it.metadata.?labels.orValue({}).all(key,
         object.metadata.?labels[?key] == oldObject.metadata.?labels[?key] || key.matches('(?i)(^|/)(no-?)?backups?$|(exclu|skip|ignore|disable|not-).*backup|(backup|velero|kasten|k10|trilio|stash[.]|k8up|cloudcasa|stork).*(exclu|skip|ignore|disable)')))
+        && [object, oldObject].all(it, it.metadata.?annotations.orValue({}).all(key,
+        object.metadata.?annotations[?key] == oldObject.metadata.?annotations[?key] || key.matches('(?i)(^|/)(no-?)?backups?$|(exclu|skip|ignore|disable|not-).*backup|(backup|velero|kasten|k10|trilio|stash[.]|k8up|cloudcasa|stork).*(exclu|skip|ignore|disable)')))
   validations:
     - expression: >-
         variables.isCa || variables.isKey || request.operation != 'CREATE'
@@ -1097,7 +1099,7 @@ spec:
       message: the operator can only give a Secret its own labels and those listed in the copyLabels Helm value, apart from backup labels
     - expression: >-
         request.operation == 'DELETE' || request.resource.resource != 'secrets' || variables.isRelabelling || object.metadata.?annotations.orValue({}).all(key,
-        key.startsWith('fleetreload.dev/')
+        key.startsWith('fleetreload.dev/') || key.matches('(?i)(^|/)(no-?)?backups?$|(exclu|skip|ignore|disable|not-).*backup|(backup|velero|kasten|k10|trilio|stash[.]|k8up|cloudcasa|stork).*(exclu|skip|ignore|disable)')
         || (variables.isKey && oldObject != null && oldObject.metadata.?annotations[?key] == object.metadata.?annotations[?key]))
       message: the operator can only give a Secret its own annotations and those listed in the copyLabels Helm value
 ---
