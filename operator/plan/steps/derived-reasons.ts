@@ -5,7 +5,13 @@
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
-import { findFleetRule, isUnproved, joinReasons, traitsOf } from '../../../lib/model/reasons.ts';
+import {
+  findFleetRule,
+  isUnproved,
+  joinReasons,
+  phaseOf,
+  traitsOf,
+} from '../../../lib/model/reasons.ts';
 import type { NoWaves, Progress, Reason } from '../../../lib/model/situation.ts';
 import { firstNames } from '../../../lib/model/words.ts';
 import { hasOtherTemplate } from '../judge/index.ts';
@@ -40,9 +46,11 @@ export function deriveReasons(view: View): readonly Reason[] {
   const restart = currentRestart(view.rollout);
   return joinReasons(
     view.state.reasons,
-    // `succeed` and `adopt` report only the new stable. The same status must also tell of a newer
-    // edit that is waiting, and of old pods that still serve.
-    hasJustSucceeded(view) || hasJustAdopted(view) ? reportIdle(view).state.reasons : [],
+    // A step reports only what it did. The same status must also tell of a newer edit that is
+    // waiting or held, and of old pods that still serve.
+    hasJustSucceeded(view) || hasJustAdopted(view) || hidesHeldSource(view)
+      ? reportIdle(view).state.reasons
+      : [],
     restart === null ? [] : [restart.reason],
     isAboutToAddSidecars(view) ? [{ reason: 'Pinning' }] : [],
     sayNoWaves(view),
@@ -72,6 +80,11 @@ function hasJustSucceeded({ rollout, situation }: View): boolean {
 function hasJustAdopted({ rollout, stable, situation }: View): boolean {
   const hadNoStable = situation.progress?.stable == null;
   return rollout.kind === 'Idle' && stable !== null && hadNoStable;
+}
+
+/** Another step, such as a person's action, has kept the reasons from before the hold. */
+function hidesHeldSource({ rollout, source, state }: View): boolean {
+  return rollout.kind === 'Idle' && source.kind === 'held' && phaseOf(state.reasons) === 'Healthy';
 }
 
 /** Says why the whole rollout has no waves, or else why some of its releases have none. */

@@ -27,11 +27,11 @@ export function due(context: Context): readonly string[] {
 /** The time at which the next timer fires, or null if there is none. */
 export function nextDue(context: Context): number | null {
   const now = context.time.now();
-  let next: number | null = null;
+  // A timer of 0 ms is due now. If it were skipped, it would hide all later timers.
+  let next = context.time.next();
   const consider = (time: number | null) => {
     if (time !== null && time > now && (next === null || time < next)) next = time;
   };
-  consider(context.time.next());
   for (const [, { wakeAt, notBefore, needsReconcile }] of operatorsOf(context)) {
     consider(wakeAt);
     if (needsReconcile) consider(notBefore);

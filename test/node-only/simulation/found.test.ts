@@ -341,3 +341,22 @@ test('a policy that is deleted during its reconcile leaves no assignment for a s
   assert.equal(failure, null);
   assert.doesNotMatch(log.slice(log.indexOf('> forget')).join('\n'), /pod-1 <- /);
 });
+
+const NEW_HANDLE_IN_A_CONFLICT = `create
+policy waves=100% bake=8s handle=signal verify=no
+join pod-1
+edit good-0
+rest
+edit bad-3
+rest
+edit good-10
+rest
+rival there
+policy handle=fileWatch
+edit crash-1
+rest`;
+
+test('a step that pardons an old failure does not hide a conflict', async () => {
+  const { failure } = await retell(NEW_HANDLE_IN_A_CONFLICT.split('\n'), false);
+  assert.equal(failure, null);
+});
