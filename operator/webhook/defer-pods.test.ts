@@ -97,8 +97,6 @@ test('a leader that gives up on the policy ends the wait, and one that is busy d
     const { review, leaderSays } = aWebhook();
     assert.equal((await review()).allowed, false);
     leaderSays.answer = answer;
-    await review();
-    await setImmediate();
     assert.equal((await review()).allowed, answer === 0);
   }
 });
@@ -110,11 +108,11 @@ test('a slow review admits its pod if the leader has given up since the last try
   assert.equal((await review()).allowed, true);
 });
 
-test('each try costs the leader one question, beside the one for the deadline', async () => {
+test('each try costs the leader one question', async () => {
   const { review, leaderSays } = aWebhook({ tookMs: 2_000 });
   await review();
   await review();
-  assert.equal(leaderSays.times, 3);
+  assert.equal(leaderSays.times, 2);
 });
 
 test('a leader that hangs does not make the review time out', async () => {

@@ -74,9 +74,13 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
         const wasSlow = clock.now() - startedAt >= SLOW_REVIEW_MS;
         const isOperatorLate = wasSlow || !known(namespace).some(isReconciled);
         if (!isOperatorLate || configIn(withoutAdditions(pod)).length === 0) return false;
-        const isDue = !ended.get(key) && (await isBefore(readDeadline(), timeLeftMs - ANSWER_MS));
-        if (isDue) void askAgainOnce();
-        return isDue;
+        if (ended.get(key)) return false;
+        const answerBy = clock.now() + timeLeftMs - ANSWER_MS;
+        const deadline = await awaitUntil(readDeadline(), answerBy);
+        if (deadline === null || clock.now() >= deadline) return false;
+        // The leader may have ended the wait since this replica of the webhook last asked.
+        if (!isFirstTry) await awaitUntil(askAgainOnce(), answerBy);
+        return !ended.get(key);
       },
     };
   };
@@ -90,20 +94,16 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
     return answer === 'away' ? 0 : clock.now() + answer;
   }
 
-  /**
-   * Runs beside a slow review, or else before the next try. Without an answer, the deadline stays.
-   */
+  /** Without an answer, the deadline stays. */
   async function askAgain(key: string, question: DeferQuestion): Promise<void> {
     const answer = await askDefer(question);
     if (answer === 0) ended.set(key, true, clock.now() + DEADLINE_CACHE.ttlMs);
   }
 
-  /** False if the deadline has passed, or is not known within `timeoutMs`. */
-  async function isBefore(deadline: Promise<number>, timeoutMs: number): Promise<boolean> {
-    const timeout = Promise.withResolvers<number>();
-    const cancel = clock.after(Math.max(0, timeoutMs), () => timeout.resolve(0));
-    const until = await Promise.race([deadline, timeout.promise]);
-    cancel();
-    return clock.now() < until;
+  /** Null if the answer has not come by that time. */
+  async function awaitUntil<T>(answer: Promise<T>, until: number): Promise<T | null> {
+    const timeout = Promise.withResolvers<null>();
+    const cancel = clock.after(Math.max(0, until - clock.now()), () => timeout.resolve(null));
+    return await Promise.race([answer, timeout.promise]).finally(cancel);
   }
 }
