@@ -95,7 +95,11 @@ export function hasNeverServed(view: View): boolean {
   const pods = startedPods(view.situation.pods);
   const wasNeverReady = (pod: TargetPod) =>
     pod.pin?.firstReadyAt === null && !hasLostReadiness(pod);
-  const failsOnStable = (pod: TargetPod) => isFailing(pod, view) && mayRunStable(pod, view);
   const isFirstTarget = view.state.earlier.length === 0;
-  return isFirstTarget && pods.length > 0 && pods.every(wasNeverReady) && pods.every(failsOnStable);
+  return (
+    isFirstTarget &&
+    pods.every((pod) => wasNeverReady(pod) && mayRunStable(pod, view)) &&
+    // A pod that has just started has had no time to fail.
+    pods.some((pod) => isFailing(pod, view))
+  );
 }
