@@ -126,6 +126,9 @@ export function compileSchema(written: object): CompiledSchema | Problem {
   } catch (error) {
     return new Problem((error as Error).message);
   }
+  // The validator counts what a failed `if` has looked at as evaluated. It does not inside `allOf`.
+  for (const schema of index.places.keys())
+    if (isMap(schema.if)) schema.if = { allOf: [schema.if] };
   const appliedWith = (part: Schema) =>
     [lookup[part.$ref ?? ''], ...IN_PLACE.flatMap((key): unknown => part[key])].filter(isObject);
   return {

@@ -116,6 +116,16 @@ function check(
   return faultsBySchema(buildSchemaInput(sources, [{ source: 'c', key, schema }])) ?? 'passes';
 }
 
+test('what a failed `if` has looked at is still unevaluated', () => {
+  const list = { if: { prefixItems: [{ const: 'tcp' }] }, unevaluatedItems: false };
+  assert.equal(check('a.json', '["tcp"]', list), 'passes');
+  assert.notEqual(check('a.json', '["udp"]', list), 'passes');
+  const fields = { tls: { const: true }, cert: { type: 'string' } };
+  const map = { if: { properties: fields }, unevaluatedProperties: false };
+  assert.equal(check('a.json', '{"tls":true,"cert":"a"}', map), 'passes');
+  assert.notEqual(check('a.json', '{"tls":false,"cert":"a"}', map), 'passes');
+});
+
 const RATE = { required: ['rate'], properties: { rate: { type: 'integer', minimum: 1 } } };
 const TOO_LOW = /\/rate: 0 is less than 1$/;
 const manyTenants = Array.from({ length: 20_000 }, (_, i) => `t${i}: { <<: *all }\n`).join('');
