@@ -12,6 +12,7 @@ import { createPodReporter } from './pod-progress.ts';
 import { SetupError } from './setup-error.ts';
 import { describeContext, describeTarget, selectContext, selectTarget } from './target.ts';
 import { findEngine, hasVersion, provideTool } from './tools.ts';
+import { trySidecarImage } from './try-sidecar-image.ts';
 
 export type InstallOptions = ChartOptions & {
   readonly context?: string;
@@ -60,6 +61,8 @@ If Helm has timed out, or another install is running, see:
     helm status ${RELEASE} -n ${namespace}
     kubectl describe pods -n ${namespace}`);
   }
+  // Images that we have built came by the same way as the operator's, which has started.
+  if (!options.build) await trySidecarImage(machine, namespace);
   await awaitWebhook(machine, namespace);
 }
 

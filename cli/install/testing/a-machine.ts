@@ -24,6 +24,7 @@ export function aMachine(t: TestContext, options: Options = {}) {
     'current-context': 'kind-dev',
     'engine.sh': 'docker',
     '--dry-run=server': PROBE_ANSWER,
+    'get deployments': '{"items":[]}',
     ...options.outputs,
   });
   const folder = mkdtempSync(join(tmpdir(), 'machine-'));

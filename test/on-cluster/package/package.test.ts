@@ -78,4 +78,13 @@ test(`the plugin from ${WAY} installs an operator that rolls out a good edit, an
     );
     assert.equal(await kubectl(['get', defaultClass, '-o=jsonpath={.spec.releaseBudget}']), '9m');
   }
+
+  const typo = [
+    '--set=sidecar.image.repository=localhost/misspelt',
+    ...flags.map((flag) => flag.replace('fleet-reload-sidecar', 'misspelt')),
+  ];
+  await assert.rejects(
+    reload('install', '--yes', `--timeout=${HANG_TIMEOUT}`, ...typo),
+    /the sidecar's image cannot be pulled/,
+  );
 });
