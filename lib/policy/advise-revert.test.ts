@@ -72,7 +72,7 @@ test('after two bad upgrades, the advice names the Helm revision before both', (
   const change = { namespace: 'shop', policy: 'web', helmRelease: 'store', workload: undefined };
   assert.equal(
     adviseRevert({ ...change, manager: 'helm', servingRevision }),
-    'go back to Helm revision 4, which is serving: helm rollback store -n shop 4',
+    'go back to Helm revision 4, the last stable one: helm rollback store -n shop 4',
   );
 });
 

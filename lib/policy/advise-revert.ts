@@ -33,7 +33,7 @@ export function adviseRevert(change: Change, { isOnPage = false } = {}): string 
   if (manager === 'helm')
     return change.servingRevision === undefined
       ? `go back to the last good revision in \`helm history\`: ${rollback} REVISION`
-      : `go back to Helm revision ${change.servingRevision}, which is serving: ${rollback} ${change.servingRevision}`;
+      : `go back to Helm revision ${change.servingRevision}, the last stable one: ${rollback} ${change.servingRevision}`;
   const diff = `kubectl reload diff ${policy} -n ${namespace}`;
   if (workload !== undefined) {
     const undo = `kubectl rollout undo ${workload} -n ${namespace}`;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { FINDINGS } from '../model/public-status.ts';
 import { listReasons, phaseOf, type Reason } from '../model/reasons.ts';
-import { sayStatus } from './explain.ts';
+import { explain, sayStatus } from './explain.ts';
 
 const FIELDS = {
   revision: 'r2',
@@ -88,6 +88,19 @@ test('a refusal by an unusable handle does not blame the change', () => {
 
 test('a failure that waits for a decision names the rollback', () => {
   assert.match(show([FAILURE, { reason: 'AwaitingDecision' }]), /reload abort web -n shop$/);
+});
+
+test('a failure without a rollback names the way back, unless nothing was changed', () => {
+  const reasons = [FAILURE, { reason: 'CannotRollBack' }] as ReloadPolicyStatus['reasons'];
+  const status = { phase: 'Degraded', reasons, candidateRevision: 'r2' } as const;
+  const helm = { manager: 'helm', helmRelease: 'db', servingRevision: 4, workload: undefined };
+  const nextStep = (hasEdit: boolean) =>
+    explain(
+      { metadata: { name: 'web', namespace: 'shop' }, status },
+      { change: { namespace: 'shop', policy: 'web', ...helm, hasEdit } },
+    ).next;
+  assert.match(nextStep(true) ?? '', /^if the last change is the cause, .* rollback db -n shop 4$/);
+  assert.equal(nextStep(false), null);
 });
 
 test('a paused Deployment names the command that resumes it', () => {

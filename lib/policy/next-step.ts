@@ -67,8 +67,11 @@ function sayRevert(
   if (change === undefined) return isFix && isOnPage ? 'fix or revert the change' : null;
   const revert = oneLine(adviseRevert(change, { isOnPage }));
   if (isFix || command === 'plan') return `fix the change, or ${revert}`;
-  const arePodsFailing = statements.some(({ code }) => code === 'PodsFailing');
-  return arePodsFailing && !isInMessage ? `if the last change is the cause, ${revert}` : null;
+  const has = (wanted: string) => statements.some(({ code }) => code === wanted);
+  // A restart that fails, as for `pin`, has changed nothing that a person could revert.
+  const isChange = change.hasEdit === true || change.workload !== undefined;
+  const isSuspect = (has('PodsFailing') && !isInMessage) || (has('CannotRollBack') && isChange);
+  return isSuspect ? `if the last change is the cause, ${revert}` : null;
 }
 
 type Choice = {

@@ -199,7 +199,7 @@ story('a crash in a Helm release names the revision that serves, also after two'
   await shop.isWhole(3);
   await shop.wait('all pods are protected', () => shop.status().pods?.protected === 3);
   const name = 'deployment-web';
-  const next = /go back to Helm revision 1, which is serving: helm rollback shop -n \S+ 1$/;
+  const next = /go back to Helm revision 1, the last stable one: helm rollback shop -n \S+ 1$/;
   const why = /^web-\S+ failed on \w+: container app ended with exit code 1/;
 
   await awaitRollback(shop, name, () => upgrade('version=bad1', 'password=hunter3'));
@@ -211,7 +211,7 @@ story('a crash in a Helm release names the revision that serves, also after two'
   const edit = await asViewer('diff');
   assert.match(edit, /^- one\n\+ bad1$/m);
   assert.match(edit, /^Secret db: changed, and you may not read it$/m);
-  assert.match(await asViewer('get'), /Helm revision 1, which is serving/);
+  assert.match(await asViewer('get'), /Helm revision 1, the last stable one/);
 
   // The config goes back in this upgrade, and only the pod template is bad.
   await awaitRollback(shop, name, () => upgrade('level=bad'));
