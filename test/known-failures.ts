@@ -24,7 +24,7 @@ export const APPS: readonly KnownFailure[] = [
   ...['good change', 'green probes', 'rollback', 'typo'].map((step) => ({
     name: `vault-1: ${step}`,
     breaks: ['false status'],
-    fault: 'The policy is Healthy, but Vault has not read the files that were delivered.',
+    fault: 'The policy is Healthy, although its message says that Vault has not read the new file.',
   })),
 ];
 
