@@ -73,15 +73,15 @@ function isEmptiedByRollout({ state, rollout }: Facts, owner: Owner): boolean {
 }
 
 /** The workload was created a moment ago, and none of its pods has served yet. */
-function isStillInstalling(
-  { now }: Facts,
-  { createdAt, detached }: Owner,
-  pods: readonly TargetPod[],
-): boolean {
-  const isNew = createdAt !== undefined && now < createdAt + INSTALL_MS;
+function isStillInstalling(facts: Facts, owner: Owner, pods: readonly TargetPod[]): boolean {
   // `wasEverReady` knows only what this leader saw. `isYetToServe` also reads the pod's timestamps.
   const hasNotServed = (pod: TargetPod) => !wasEverReady(pod) && isYetToServe(pod);
-  return isNew && pods.length > 1 && detached.length === 0 && pods.every(hasNotServed);
+  const hasOnlyNewPods = pods.length > 1 && owner.detached.length === 0;
+  return isNew(facts, owner) && hasOnlyNewPods && pods.every(hasNotServed);
+}
+
+function isNew({ now }: Facts, { createdAt }: Owner): boolean {
+  return createdAt !== undefined && now < createdAt + INSTALL_MS;
 }
 
 /** No ReplicaSet wants a pod, as at zero replicas, or just after a scale from zero. */
@@ -96,10 +96,10 @@ export function hasNeverServed(view: View): boolean {
   const wasNeverReady = (pod: TargetPod) =>
     pod.pin?.firstReadyAt === null && !hasLostReadiness(pod);
   const isFirstTarget = view.state.earlier.length === 0;
-  return (
-    isFirstTarget &&
-    pods.every((pod) => wasNeverReady(pod) && mayRunStable(pod, view)) &&
-    // A pod that has just started has had no time to fail.
-    pods.some((pod) => isFailing(pod, view))
-  );
+  if (!isFirstTarget || !pods.every((pod) => wasNeverReady(pod) && mayRunStable(pod, view)))
+    return false;
+  // An old workload may have served on pods that are gone, so all its pods have to fail.
+  const failing = pods.filter((pod) => isFailing(pod, view));
+  const isInstall = view.workloads.length > 0 && view.workloads.every((it) => isNew(view, it));
+  return failing.length > 0 && (isInstall || failing.length === pods.length);
 }

@@ -331,6 +331,10 @@ async function perform(
     case 'cold-start':
       fake.pods = [];
       return;
+    case 'install':
+      fake.pods = [];
+      fake.workload = { ...fake.workload, createdAt: fake.now };
+      return;
     case 'poison':
       fake.app.poison = rest;
       return;
