@@ -62,3 +62,30 @@ test('a pod that is refused, or never starts, is no verdict on the image', async
     assert.match(messages.join('\n'), /could not check the sidecar's image/);
   }
 });
+
+test('one failed pull does not fail the install', async (t) => {
+  const { machine, messages } = aCluster(t, { waiting: { reason: 'ErrImagePull' } });
+  const started = JSON.stringify({ status: { containerStatuses: [{ state: { running: {} } }] } });
+  let looks = 0;
+  const read = (...words: [string, ...string[]]) =>
+    words.join(' ').includes('get pod/try') && ++looks > 12 ? started : machine.read(...words);
+  await install({ ...machine, read }, OPTIONS);
+  assert.match(messages.at(-1) ?? '', /is ready/);
+});
+
+test('neither a failed delete nor Ctrl-C makes the install succeed', async (t) => {
+  const { machine } = aCluster(t, { waiting: { reason: 'ErrImagePull' } });
+  const read = (...words: [string, ...string[]]) => {
+    if (words.includes('delete')) throw new SetupError('timeout');
+    return machine.read(...words);
+  };
+  await assert.rejects(install({ ...machine, read }, OPTIONS), /cannot be pulled/);
+  const pause = () => Promise.reject(new SetupError('Interrupted.'));
+  await assert.rejects(install({ ...machine, pause }, OPTIONS), /Interrupted/);
+});
+
+test('a login that only our own pods have is named', async (t) => {
+  const { machine, messages } = aCluster(t, { running: {} });
+  await install(machine, OPTIONS);
+  assert.match(messages.join('\n'), /set sidecar.imagePullSecrets/);
+});

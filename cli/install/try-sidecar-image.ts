@@ -6,40 +6,56 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { V1Deployment, V1Pod } from '@kubernetes/client-node';
+import { Problem } from '../../lib/text/problem.ts';
 import { RELEASE } from './chart.ts';
 import type { Machine } from './machine.ts';
 import { SetupError } from './setup-error.ts';
 
 const IMAGE_FLAG = '--sidecar-image=';
-const PULL_ERRORS = ['ErrImagePull', 'ImagePullBackOff', 'InvalidImageName', 'ErrImageNeverPull'];
+const FINAL_ERRORS = ['InvalidImageName', 'ErrImageNeverPull'];
+const PULL_ERRORS = ['ErrImagePull', 'ImagePullBackOff'];
+/** The registry may fail once. The kubelet tries again after 10 s, and after 20 s more. */
+const FAILING_TRIES = 35;
 const TRIES = 120;
 const PAUSE_MS = 1_000;
 
-/** Starts one pod with the image that the webhook injects. Throws if a node cannot pull it. */
+/** A Problem means that the command has failed, which says nothing about the image. */
+type Kubectl = (...args: readonly string[]) => string | Problem;
+
+/** Starts one pod with the image that the webhook injects. Throws if its node cannot pull it. */
 export async function trySidecarImage(machine: Machine, namespace: string): Promise<void> {
-  const kubectl = (...args: readonly string[]) =>
-    machine.read('kubectl', ...args, `--namespace=${namespace}`);
-  let problem: string | null;
+  const kubectl: Kubectl = (...args) => {
+    try {
+      return machine.read('kubectl', ...args, `--namespace=${namespace}`);
+    } catch (error) {
+      if (error instanceof SetupError) return new Problem(error.message);
+      throw error;
+    }
+  };
+  const problem = await runTrialPod(machine, kubectl);
+  if (problem !== null) machine.say(`We could not check the sidecar's image.\n${problem.message}`);
+}
+
+async function runTrialPod(machine: Machine, kubectl: Kubectl): Promise<Problem | null> {
+  const selector = `app.kubernetes.io/instance=${RELEASE}`;
+  const list = kubectl('get', 'deployments', `--selector=${selector}`, '--output=json');
+  if (list instanceof Problem) return list;
+  const [pod] = (JSON.parse(list) as { items: V1Deployment[] }).items.flatMap(buildPod);
+  if (pod === undefined) return null;
+  if (pod.spec?.imagePullSecrets?.length)
+    machine.say(
+      'Your pods do not get imagePullSecrets. If they need a login for the image of the sidecar, set sidecar.imagePullSecrets.',
+    );
+  const file = join(machine.folder, 'sidecar-image.json');
+  writeFileSync(file, JSON.stringify(pod));
+  // A quota or an admission rule may refuse the pod.
+  const name = kubectl('create', `--filename=${file}`, '--output=name');
+  if (name instanceof Problem) return name;
   try {
-    const selector = `app.kubernetes.io/instance=${RELEASE}`;
-    const list = kubectl('get', 'deployments', `--selector=${selector}`, '--output=json');
-    const [pod] = (JSON.parse(list) as { items: V1Deployment[] }).items.flatMap(buildPod);
-    if (pod === undefined) return;
-    const file = join(machine.folder, 'sidecar-image.json');
-    writeFileSync(file, JSON.stringify(pod));
-    const name = kubectl('create', `--filename=${file}`, '--output=name');
-    problem = await awaitPull(machine, () => kubectl('get', name, '--output=json')).finally(() =>
-      kubectl('delete', name, '--wait=false'),
-    );
-  } catch (error) {
-    if (!(error instanceof SetupError)) throw error;
-    // A quota or an admission rule may refuse the pod. That says nothing about the image.
-    return machine.say(`We could not check the sidecar's image.\n${error.message}`);
+    return await awaitPull(machine, () => kubectl('get', name, '--output=json'));
+  } finally {
+    kubectl('delete', name, '--wait=false');
   }
-  if (problem !== null)
-    throw new SetupError(
-      `The chart is installed, but the sidecar's image cannot be pulled: ${problem}\nPods that get the sidecar would not start. Install again with the right --sidecar-image, or the right value sidecar.image.`,
-    );
 }
 
 /** The pod is like the webhook's, so that it has the same pull Secrets and fits the same rules. */
@@ -76,14 +92,23 @@ function buildPod({ spec }: V1Deployment): V1Pod[] {
   return [pod as V1Pod];
 }
 
-/** The kubelet's words if the pull has failed, and null if it has succeeded. */
-async function awaitPull(machine: Machine, readPod: () => string): Promise<string | null> {
+async function awaitPull(
+  machine: Machine,
+  readPod: () => string | Problem,
+): Promise<Problem | null> {
+  let failures = 0;
   for (let tries = 0; tries < TRIES; tries += 1) {
-    const state = (JSON.parse(readPod()) as V1Pod).status?.containerStatuses?.[0]?.state;
+    const pod = readPod();
+    if (pod instanceof Problem) return pod;
+    const state = (JSON.parse(pod) as V1Pod).status?.containerStatuses?.[0]?.state;
     if (state?.running || state?.terminated) return null;
     const { reason = '', message = reason } = state?.waiting ?? {};
-    if (PULL_ERRORS.includes(reason)) return message;
+    if (PULL_ERRORS.includes(reason)) failures += 1;
+    if (FINAL_ERRORS.includes(reason) || failures > FAILING_TRIES)
+      throw new SetupError(
+        `The chart is installed, but the sidecar's image cannot be pulled: ${message}\nPods that get the sidecar would not start. Install again with the right --sidecar-image, or the right value sidecar.image.`,
+      );
     await machine.pause(PAUSE_MS);
   }
-  throw new SetupError('Its pod has not started.');
+  return new Problem('Its pod has not started.');
 }
