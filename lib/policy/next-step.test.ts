@@ -90,17 +90,24 @@ test('a failure that waits for a decision names the rollback', () => {
   assert.match(show([FAILURE, { reason: 'AwaitingDecision' }]), /reload abort web -n shop$/);
 });
 
-test('a failure without a rollback names the way back, unless nothing was changed', () => {
+test('a failed release without a rollback names the way back, if the pods served before it', () => {
   const reasons = [FAILURE, { reason: 'CannotRollBack' }] as ReloadPolicyStatus['reasons'];
-  const status = { phase: 'Degraded', reasons, candidateRevision: 'r2' } as const;
-  const helm = { manager: 'helm', helmRelease: 'db', servingRevision: 4, workload: undefined };
-  const nextStep = (hasEdit: boolean) =>
+  const helm = { manager: 'helm', helmRelease: 'db', servingRevision: 4 };
+  const nextStep = (workload: string | undefined, progress = {}) =>
     explain(
-      { metadata: { name: 'web', namespace: 'shop' }, status },
-      { change: { namespace: 'shop', policy: 'web', ...helm, hasEdit } },
+      {
+        metadata: { name: 'web', namespace: 'shop' },
+        status: { phase: 'Degraded', reasons, candidateRevision: 'r2', memory: { progress } },
+      },
+      { change: { namespace: 'shop', policy: 'web', ...helm, workload } },
     ).next;
-  assert.match(nextStep(true) ?? '', /^if the last change is the cause, .* rollback db -n shop 4$/);
-  assert.equal(nextStep(false), null);
+  assert.match(nextStep('statefulset/db') ?? '', /migrated the data, .* rollback db -n shop 4$/);
+  // For example, the certificate of stable has expired.
+  assert.equal(nextStep(undefined), null);
+  for (const noWaves of ['NeverReady', 'Unhealthy', 'GoingBack']) {
+    assert.equal(nextStep('statefulset/db', { noWaves }), null);
+    assert.equal(nextStep('statefulset/db', { releases: [{ noWaves }] }), null);
+  }
 });
 
 test('a paused Deployment names the command that resumes it', () => {

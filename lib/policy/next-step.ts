@@ -5,6 +5,7 @@ import { COMMANDS, type CommandName } from '../model/advised-commands.ts';
 import { traitsOf } from '../model/reasons.ts';
 import { oneLine } from '../text/one-line.ts';
 import { adviseRevert, type Change } from './advise-revert.ts';
+import { rememberedIn } from './policy-status.ts';
 import type { Statement } from './statements.ts';
 
 /** What an explanation reads of a policy. */
@@ -38,7 +39,8 @@ export function sayNextStep(
   if (isRevoked && hasFailed)
     return 'fix the change, but do not revert the Secret: its old value is revoked';
   const repair = chosen.command === 'fix' ? sayHandleRepair(policy, statements) : null;
-  const revert = isRevoked ? null : sayRevert({ ...chosen, isRefused }, statements, evidence);
+  const facts = { ...chosen, isRefused, hasStableServed: wasStableServing(status) };
+  const revert = isRevoked ? null : sayRevert(facts, statements, evidence);
   const { name, namespace } = metadata;
   const given = { policy: name, namespace, frozenNamespace: memory?.frozenNamespace, isRefused };
   return repair ?? revert ?? COMMANDS[chosen.command]({ ...chosen, ...given });
@@ -57,9 +59,11 @@ function sayHandleRepair(
     : null;
 }
 
+type RevertFacts = { readonly isRefused: boolean; readonly hasStableServed: boolean };
+
 /** Null if the reason's own command is the better step. */
 function sayRevert(
-  { command, isInMessage, isRefused }: Choice & { readonly isRefused: boolean },
+  { command, isInMessage, isRefused, hasStableServed }: Choice & RevertFacts,
   statements: readonly Statement[],
   { change, isOnPage = false }: AdviceEvidence,
 ): string | null {
@@ -68,10 +72,17 @@ function sayRevert(
   const revert = oneLine(adviseRevert(change, { isOnPage }));
   if (isFix || command === 'plan') return `fix the change, or ${revert}`;
   const has = (wanted: string) => statements.some(({ code }) => code === wanted);
-  // A restart that fails, as for `pin`, has changed nothing that a person could revert.
-  const isChange = change.hasEdit === true || change.workload !== undefined;
-  const isSuspect = (has('PodsFailing') && !isInMessage) || (has('CannotRollBack') && isChange);
-  return isSuspect ? `if the last change is the cause, ${revert}` : null;
+  if (has('CannotRollBack') && change.workload !== undefined && hasStableServed)
+    return `fix the change. If no new image has migrated the data, you can also ${revert}`;
+  return has('PodsFailing') && !isInMessage ? `if the last change is the cause, ${revert}` : null;
+}
+
+/** False if the rollout has skipped its waves because the state before it was bad. */
+function wasStableServing(status: ReloadPolicyStatus): boolean {
+  const { noWaves, releases } = rememberedIn(status);
+  return ![noWaves, ...releases.map((it) => it.noWaves)].some(
+    (why) => why === 'NeverReady' || why === 'Unhealthy' || why === 'GoingBack',
+  );
 }
 
 type Choice = {
