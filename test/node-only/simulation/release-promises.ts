@@ -38,7 +38,7 @@ export function checkReach(fake: FakeCluster, promise: AssertPromise): () => voi
     // `forced` pods are exempt.
     const onNewSpec = booted.filter((pod) => isOnNewSpecOfStatefulSet(fake, pod));
     const forced = onNewSpec.filter(
-      (pod) => !predecessors.wentInThisRollout(pod) && fake.revisionOf(pod) === progress?.candidate,
+      (pod) => predecessors.isUnaskedFor(pod) && fake.revisionOf(pod) === progress?.candidate,
     );
     const stable = fake.contents.get(progress?.stable ?? '')?.text;
     const candidate = fake.contents.get(progress?.candidate ?? '')?.text;
@@ -107,18 +107,22 @@ function isOnNewSpecOfStatefulSet(
 function trackPredecessors(fake: FakeCluster) {
   const byName = new Map(fake.pods.map((pod) => [pod.name, pod]));
   const bySuccessor = new Map<string, Pod>();
-  /** By uid: the rollout during which the pod was deleted. */
+  /** By uid: the rollout during which the pod was deleted. Undefined between rollouts. */
   const deletedIn = new Map<string, number | undefined>();
   return {
     of: ({ uid }: Pod) => bySuccessor.get(uid),
-    wentInThisRollout({ uid }: Pod): boolean {
+    /** The pod has no predecessor, or an earlier rollout has deleted that. */
+    isUnaskedFor({ uid }: Pod): boolean {
       const predecessor = bySuccessor.get(uid);
-      return predecessor !== undefined && deletedIn.get(predecessor.uid) === fake.progress?.rollout;
+      if (predecessor === undefined) return true;
+      return (deletedIn.get(predecessor.uid) ?? Infinity) < (fake.progress?.rollout ?? 0);
     },
     update(): void {
       for (const { uid } of byName.values()) {
         const isThere = fake.pods.some((pod) => pod.uid === uid && !pod.terminating);
-        if (!isThere && !deletedIn.has(uid)) deletedIn.set(uid, fake.progress?.rollout);
+        const { rollout, outcome } = fake.progress ?? {};
+        const running = rollout === 0 || outcome ? undefined : rollout;
+        if (!isThere && !deletedIn.has(uid)) deletedIn.set(uid, running);
       }
       for (const pod of fake.pods) {
         const last = byName.get(pod.name) ?? pod;
