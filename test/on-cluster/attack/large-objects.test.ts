@@ -42,12 +42,12 @@ attack(
       aPolicy('selector', { targets: { selector } }),
     );
     for (const [policy, expectedMessage] of [
-      ['job', /^spec has \d{7} characters, and at most \d+ are allowed/],
+      ['job', /Why: spec has \d{7} characters, and at most \d+ are allowed/],
       [
         'keys',
-        /^ConfigMap keys-config has more than \d+ keys, the limit for all sources of a policy together: remove keys/,
+        /Why: ConfigMap keys-config has more than \d+ keys, the limit for all sources of a policy together: remove keys/,
       ],
-      ['selector', /^spec\.targets\.selector has 1040 labels and values/],
+      ['selector', /Why: spec\.targets\.selector has 1040 labels and values/],
     ] as const)
       await until(`policy ${policy} says what is too large`, async () =>
         expectedMessage.test((await tenant.policy(policy))?.status?.message ?? ''),
