@@ -31,6 +31,8 @@ export function measureGates(
   if (asked === undefined) return;
   const at = fake.now;
   const wrong = asked.filter(isWrong).map((pod) => ({ pod, message: `${pod} answered 500` }));
+  // The real gate needs two rounds of 10 s, and a new leader begins without any.
+  const hasTwoRounds = at >= fake.leaderSince + 20_000;
   const results: Record<Gate['kind'], Measurement> = {
     answers: { kind: 'answers', at, asked, wrong },
     values: { kind: 'values', at, values: [wrong.length > 0 ? wrongValue : 1] },
@@ -38,7 +40,7 @@ export function measureGates(
       kind: 'compared',
       at,
       state: wrong.length > 0 ? 'certain' : 'alike',
-      ...(wrong.length === 0 && { hasSeenEnough: true }),
+      ...(wrong.length === 0 && hasTwoRounds && { hasSeenEnough: true }),
       signals: ['AccessLog'],
       message: `${wrong.length} pods fail requests`,
     },
