@@ -90,6 +90,17 @@ for (const [changes, what] of [
 ] satisfies [ReloadPolicyStatus, string][])
   test(what, () => assert.equal(show({ ...CRASH, ...changes })[0], what));
 
+test('a gate that pauses the rollout is the reason, and not the wait for a person', () => {
+  const text = 'gate job: the operator may not create Jobs here';
+  const reasons = [{ reason: 'GateUnknown', text }, { reason: 'AwaitingGateFix' }];
+  assert.deepEqual(show({ phase: 'Paused', candidateRevision: 'r2', wave: 1, reasons }), [
+    'Paused in wave 1.',
+    `Why: ${text}`,
+    'Next step: to skip the gates of this wave, run kubectl reload promote web -n shop',
+    'Waiting for your decision.',
+  ]);
+});
+
 test('a failed restart, as for pin, is not called a new pod template', () => {
   const restart = { ...failed('PodRestarted', 'web-1 restarted', 'r1'), candidateRevision: 'r1' };
   assert.equal(show(restart)[0], 'Failed, and not rolled back.');

@@ -98,7 +98,10 @@ function findMain(statements: readonly Statement[], { phase }: ReloadPolicyStatu
   const [first = { code: '', reason: null, clauses: [] }] = statements;
   if (first.reason === null) return first;
   const isOfPhase = ({ reason }: Statement) => reason !== null && phaseOf([reason]) === phase;
-  return statements.find(isFailure) ?? statements.find(isOfPhase) ?? first;
+  const main = statements.find(isFailure) ?? statements.find(isOfPhase) ?? first;
+  // A wait for a person's decision follows its cause, such as a gate that cannot measure.
+  const isDecision = traitsOf({ reason: main.code })?.kind === 'decision';
+  return (isDecision ? statements[statements.indexOf(main) - 1] : undefined) ?? main;
 }
 
 function isFailure({ code }: Statement): boolean {
