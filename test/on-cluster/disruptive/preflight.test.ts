@@ -54,7 +54,7 @@ withWorkload(
     await testApp.edit('bad');
     assert.match(
       await waitForHoldMessage(testApp),
-      /^preflight blocked the edit: a trial start did not stay up for 10s: container \S+ ended with 3 \(Error\); kubectl logs -n \S+ job\/web-preflight says more; to check the edit, /,
+      /Why: preflight blocked the edit: a trial start did not stay up for 10s: container \S+ ended with 3 \(Error\)\. kubectl logs -n \S+ job\/web-preflight says more\. Next step: to check the edit, /,
     );
     assert.match(
       await kubectl(['logs', '-n', testApp.namespace, 'job/web-preflight']),
