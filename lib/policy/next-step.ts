@@ -5,7 +5,6 @@ import { COMMANDS, type CommandName } from '../model/advised-commands.ts';
 import { traitsOf } from '../model/reasons.ts';
 import { oneLine } from '../text/one-line.ts';
 import { adviseRevert, type Change } from './advise-revert.ts';
-import { rememberedIn } from './policy-status.ts';
 import type { Statement } from './statements.ts';
 
 /** What an explanation reads of a policy. */
@@ -79,7 +78,7 @@ function sayRevert(
 
 /** False if the rollout has skipped its waves because the state before it was bad. */
 function wasStableServing(status: ReloadPolicyStatus): boolean {
-  const { noWaves, releases } = rememberedIn(status);
+  const { noWaves, releases = [] } = status.memory?.progress ?? {};
   return ![noWaves, ...releases.map((it) => it.noWaves)].some(
     (why) => why === 'NeverReady' || why === 'Unhealthy' || why === 'GoingBack',
   );
