@@ -32,7 +32,23 @@ export const APPS: readonly KnownFailure[] = [
 export const TWIN: readonly KnownFailure[] = [];
 
 /** Seeds and stories of `test/node-only/simulation`. */
-export const SIMULATIONS: readonly KnownFailure[] = [];
+export const SIMULATIONS: readonly KnownFailure[] = [
+  {
+    name: 'releases with actions, seed 635397405',
+    breaks: ['a revision that every pod refuses reaches only one pod (I1)'],
+    fault: 'A failing pod gets bad config, which other pods of its StatefulSet still have.',
+  },
+  {
+    name: 'releases with actions, seed 635397438',
+    breaks: ['no pod gets the candidate beyond the open wave (I1)'],
+    fault: 'The template changes just after a pod was deleted. Its successor is a second canary.',
+  },
+  {
+    name: 'reloads by sidecars, seed 154056029',
+    breaks: ['no more pods are down for a reload than maxUnavailable allows (I1)'],
+    fault: 'A pod is still down for a late rollback, and the next edit reloads another pod.',
+  },
+];
 
 /** Files of `make suite NAME=attack`, such as `windows`. They can break `delay` and `stall`. */
 export const ATTACKS: readonly KnownFailure[] = [];

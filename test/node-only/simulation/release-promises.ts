@@ -34,11 +34,10 @@ export function checkReach(fake: FakeCluster, promise: AssertPromise): () => voi
     before = textsByUid();
     // A StatefulSet creates pods only from its newest template, and a new pod spec never gets older
     // content. So a pod that is created after a drain or a scale-up has to start on the candidate,
-    // even outside the wave. So has one whose predecessor was deleted in the rollout before. Such
-    // `forced` pods are exempt.
+    // even outside the wave. Such `forced` pods are exempt.
     const onNewSpec = booted.filter((pod) => isOnNewSpecOfStatefulSet(fake, pod));
     const forced = onNewSpec.filter(
-      (pod) => predecessors.isUnaskedFor(pod) && fake.revisionOf(pod) === progress?.candidate,
+      (pod) => predecessors.of(pod) === undefined && fake.revisionOf(pod) === progress?.candidate,
     );
     const stable = fake.contents.get(progress?.stable ?? '')?.text;
     const candidate = fake.contents.get(progress?.candidate ?? '')?.text;
@@ -79,7 +78,7 @@ export function checkReach(fake: FakeCluster, promise: AssertPromise): () => voi
       const isLimited = text === candidate && progress?.waves.at(-1)?.upTo !== '100%';
       if (isLimited && armed.count(WITHIN_WAVE, !isExempt))
         promise(count <= reach, WITHIN_WAVE, text);
-      const refusing = hasNothingToLose ? count : withText.length;
+      const refusing = predecessorHadText ? count : withText.length;
       // A promotion overrides a failure, so more pods may reload bad config. That does not apply to
       // new pods: a second pod is replaced only after the first one is Ready (I15).
       const isOrderedByPerson =
@@ -107,23 +106,9 @@ function isOnNewSpecOfStatefulSet(
 function trackPredecessors(fake: FakeCluster) {
   const byName = new Map(fake.pods.map((pod) => [pod.name, pod]));
   const bySuccessor = new Map<string, Pod>();
-  /** By uid: the rollout during which the pod was deleted. Undefined between rollouts. */
-  const deletedIn = new Map<string, number | undefined>();
   return {
     of: ({ uid }: Pod) => bySuccessor.get(uid),
-    /** The pod has no predecessor, or an earlier rollout has deleted that. */
-    isUnaskedFor({ uid }: Pod): boolean {
-      const predecessor = bySuccessor.get(uid);
-      if (predecessor === undefined) return true;
-      return (deletedIn.get(predecessor.uid) ?? Infinity) < (fake.progress?.rollout ?? 0);
-    },
     update(): void {
-      for (const { uid } of byName.values()) {
-        const isThere = fake.pods.some((pod) => pod.uid === uid && !pod.terminating);
-        const { rollout, outcome } = fake.progress ?? {};
-        const running = rollout === 0 || outcome ? undefined : rollout;
-        if (!isThere && !deletedIn.has(uid)) deletedIn.set(uid, running);
-      }
       for (const pod of fake.pods) {
         const last = byName.get(pod.name) ?? pod;
         if (last.uid !== pod.uid && !fake.drained.has(last.uid)) bySuccessor.set(pod.uid, last);

@@ -99,7 +99,7 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
   }
 
   /** Counts the apps that are really down, even if they have answered and are still Ready. */
-  function checkAppsThatLoad(operator: Operator, pod: Pod, { policy, status }: Frame): void {
+  function checkAppsThatLoad(operator: Operator, pod: Pod, { policy }: Frame): void {
     const context = judge.context();
     if (context.lag === null || !isServing(pod.app)) return;
     if (!armed.count(FEW_RELOAD, seesPodsAsTheyAre(context, operator))) return;
@@ -115,9 +115,6 @@ export function budgetAndReach(judge: Judge): Partial<Hooks> {
       // for a silent pod, and only its readiness can show that it is down.
       const hasTimedOut = at >= (reports.get(uid)?.asked?.at ?? Infinity) + timeoutOf(policy);
       if (hasTimedOut && isAllReady(observedPod)) return false;
-      // A silent pod that was unready before this rollout must not block a fix.
-      const startedAt = Date.parse(status.startTime ?? '');
-      if (hasTimedOut && (observedPod.unreadySince ?? Infinity) < startedAt) return false;
       const app = context.pods.get(name)?.app;
       return app?.loading?.wasServing === true && !isAnswering(app);
     });
