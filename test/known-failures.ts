@@ -43,11 +43,6 @@ export const SIMULATIONS: readonly KnownFailure[] = [
     breaks: ['no pod gets the candidate beyond the open wave (I1)'],
     fault: 'The template changes just after a pod was deleted. Its successor is a second canary.',
   },
-  {
-    name: 'reloads by sidecars, seed 154056029',
-    breaks: ['no more pods are down for a reload than maxUnavailable allows (I1)'],
-    fault: 'A pod is still down for a late rollback, and the next edit reloads another pod.',
-  },
 ];
 
 /** Files of `make suite NAME=attack`, such as `windows`. They can break `delay` and `stall`. */

@@ -80,8 +80,8 @@ export function reloadingUntil(snapshot: Snapshot, pod: TargetPod): Millis | nul
   // The last leader may just have told this pod to reload.
   if (probes?.readiness !== undefined && isUnreported(snapshot, pod))
     return reportsDeadline(snapshot);
-  const restoredBy = mayRestoreUntil(pod, policy);
-  if (restoredBy !== null && now < restoredBy) return restoredBy;
+  const backBy = mayReloadLateUntil(pod, policy) ?? mayRestoreUntil(pod, policy);
+  if (backBy !== null && now < backBy) return backBy;
   if (running === null) return null;
   const timesOutAt = running.at + policy.timeoutMs;
   const showsNothing = probes?.readiness === undefined && isUnconfirmed(pod);
@@ -101,6 +101,16 @@ export function reloadingUntil(snapshot: Snapshot, pod: TargetPod): Millis | nul
 function hasGoneBack({ rollout, stable, candidate }: Snapshot, { revision }: Running): boolean {
   if (!isActive(rollout)) return wasGivenUp(rollout) && revision === stable;
   return rollout.noWaves === 'GoingBack' && !rollout.isUrgent && revision === candidate;
+}
+
+/**
+ * A sidecar may act on its assignment late. A pod that goes down 15 s after it was asked gets the
+ * whole timeout from then, although its answer is overdue sooner.
+ */
+function mayReloadLateUntil(pod: TargetPod, policy: Policy): Millis | null {
+  const { asked, ready, unreadySince } = pod;
+  if (asked === null || ready || unreadySince === null || unreadySince <= asked.at) return null;
+  return unreadySince + timeoutMs(policy);
 }
 
 /** After a refusal the sidecar reloads the last good files, and does not wait for a slow app. */
