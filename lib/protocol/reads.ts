@@ -3,6 +3,9 @@
 /** The most entries of `Reads.files` and of `Reads.startOnly`. */
 export const MAX_REPORTED_FILES = 20;
 
+/** The most entries of `FileRead.sameAgoMs`. */
+export const MAX_SAME_PERIODS = 4;
+
 /** After a swap, a sidecar waits at least this long for the app to read the changed files. */
 export const MIN_READ_WATCH_MS = 120_000;
 /** A node has few inotify instances, so no sidecar keeps one for longer than this. */
@@ -19,6 +22,8 @@ export const MAX_READ_WATCH_MS = 3_600_000;
  */
 export const READ_STATES = ['Unread', 'Restored', 'Unknown', 'Read'] as const;
 
+export type Period = { readonly from: number; readonly to: number };
+
 export type FileRead = {
   /** The source and the key, such as `configmaps/web/app.conf`. */
   readonly file: string;
@@ -27,6 +32,8 @@ export type FileRead = {
   readonly agoMs: number;
   /** How long ago it first differed from the content that the app has read. */
   readonly firstAgoMs: number;
+  /** When it had its present content since then, as between the rollbacks of two edits. */
+  readonly sameAgoMs: readonly Period[];
   /** The file did not change in the last swap, but in an earlier one. */
   readonly isEarlier?: true | undefined;
 };

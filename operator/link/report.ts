@@ -16,7 +16,7 @@ import {
   type Serving,
   type Try,
 } from '../../lib/protocol/protocol.ts';
-import type { FileRead, Reads } from '../../lib/protocol/reads.ts';
+import type { FileRead, Period, Reads } from '../../lib/protocol/reads.ts';
 
 /** What this leader knows of one pod. Every time is in ms since 1970, by the operator's clock. */
 export type Report = {
@@ -53,9 +53,10 @@ export type Report = {
 
 /** {@link Reads}, with times in place of ages. */
 export type ReportedReads = Omit<Reads, 'files' | 'readAgoMs'> & {
-  readonly files: readonly (Omit<FileRead, 'agoMs' | 'firstAgoMs'> & {
+  readonly files: readonly (Omit<FileRead, 'agoMs' | 'firstAgoMs' | 'sameAgoMs'> & {
     readonly at: number;
     readonly firstAt: number;
+    readonly same: readonly Period[];
   })[];
   readonly readAt?: number;
 };
@@ -194,10 +195,11 @@ function withTimes(
 ): ReportedReads {
   return {
     content,
-    files: files.map(({ agoMs, firstAgoMs, ...file }) => ({
+    files: files.map(({ agoMs, firstAgoMs, sameAgoMs, ...file }) => ({
       ...file,
       at: now - agoMs,
       firstAt: now - firstAgoMs,
+      same: sameAgoMs.map(({ from, to }) => ({ from: now - from, to: now - to })),
     })),
     ...(readAgoMs !== undefined && { readAt: now - readAgoMs }),
     startOnly,

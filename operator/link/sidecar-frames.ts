@@ -18,7 +18,12 @@ import {
   type SourcePath,
   type Want,
 } from '../../lib/protocol/protocol.ts';
-import { MAX_REPORTED_FILES, READ_STATES, type ReadsFrame } from '../../lib/protocol/reads.ts';
+import {
+  MAX_REPORTED_FILES,
+  MAX_SAME_PERIODS,
+  READ_STATES,
+  type ReadsFrame,
+} from '../../lib/protocol/reads.ts';
 import { isObject, parseJson } from '../../lib/text/json.ts';
 import { escaped, escapedStart } from '../../lib/text/one-line.ts';
 import { MAX_NAMED } from './send-files.ts';
@@ -87,6 +92,7 @@ const readsFields = {
         state: z.enum(READ_STATES),
         agoMs,
         firstAgoMs: agoMs,
+        sameAgoMs: z.array(z.object({ from: agoMs, to: agoMs })).max(MAX_SAME_PERIODS),
         isEarlier: mark,
       }),
     )

@@ -8,6 +8,8 @@ import type { FileEntry } from '../../lib/protocol/protocol.ts';
 import {
   type FileRead,
   MAX_REPORTED_FILES,
+  MAX_SAME_PERIODS,
+  type Period,
   READ_STATES,
   type Reads,
 } from '../../lib/protocol/reads.ts';
@@ -36,9 +38,12 @@ type Loaded = {
   readonly loaded: readonly string[];
   /** When the file first differed from them. */
   readonly firstAt: number;
+  /** The versions that were in place since then. A container may have restarted on one of them. */
+  readonly past: readonly (Period & { readonly digest: string })[];
 };
 
 type Change = Loaded & {
+  readonly digest: string;
   readonly at: number;
   readonly isRestored: boolean;
   readonly isEarlier: boolean;
@@ -90,8 +95,10 @@ export function afterSwap(
   const digests = new Map(from.files.map((file) => [nameOf(file), file.sha256]));
   const findLoaded = (name: string): Loaded => {
     const change = ledger.changes[name];
-    const firstAt = change?.read === null ? change.firstAt : now;
-    return ledger.deleted?.[name] ?? { loaded: listLoaded(change, digests.get(name)), firstAt };
+    const loaded = listLoaded(change, digests.get(name));
+    if (change?.read !== null) return ledger.deleted?.[name] ?? { loaded, firstAt: now, past: [] };
+    const past = [...change.past, { digest: change.digest, from: change.at, to: now }];
+    return { loaded, firstAt: change.firstAt, past: past.slice(-2 * MAX_SAME_PERIODS) };
   };
   const followFile = (name: string, sha256: string): Change | undefined => {
     const [before, change] = [digests.get(name), ledger.changes[name]];
@@ -100,9 +107,9 @@ export function afterSwap(
       const isStillUnread = change?.read === null && name in ledger.startReads;
       return isStillUnread ? { ...change, isEarlier: true } : undefined;
     }
-    const { loaded, firstAt } = findLoaded(name);
-    const isRestored = loaded.includes(sha256);
-    return { at: now, firstAt, loaded, isRestored, isEarlier: false, read: null };
+    const known = findLoaded(name);
+    const isRestored = known.loaded.includes(sha256);
+    return { ...known, digest: sha256, at: now, isRestored, isEarlier: false, read: null };
   };
   const changes = to.files.flatMap((file) => {
     const change = followFile(nameOf(file), file.sha256);
@@ -204,6 +211,10 @@ export function toReport(ledger: Ledger, now: number): Reads {
       state: stateOf(ledger, file, change),
       agoMs: now - change.at,
       firstAgoMs: now - change.firstAt,
+      sameAgoMs: change.past
+        .filter(({ digest }) => digest === change.digest)
+        .slice(-MAX_SAME_PERIODS)
+        .map(({ from, to }) => ({ from: now - from, to: now - to })),
       ...(change.isEarlier && { isEarlier: true }),
     }),
   );

@@ -157,6 +157,28 @@ test('a file stays unread through later edits, until a reload reads it or it is 
   assert.deepEqual(app.states(), ['hosts Read', 'main.conf Read earlier']);
 });
 
+test('the report says when an unread file had its present content before', (t) => {
+  const app = aReadyApp(t);
+  const editAt = (now: number, ...args: Parameters<typeof app.edit>) => {
+    app.clock.now = now;
+    app.edit(...args);
+    return app.report().files.find(({ file }) => file.endsWith('main.conf'))?.sameAgoMs;
+  };
+  editAt(100, { 'main.conf': 'b' });
+  assert.deepEqual(editAt(110, {}), []);
+  editAt(200, { 'main.conf': 'c' });
+  assert.deepEqual(editAt(210, {}), [{ from: 100, to: 10 }]);
+  assert.deepEqual(editAt(300, { 'main.conf': 'b' }), [{ from: 200, to: 190 }]);
+  editAt(310, {}, { hosts: 'a' });
+  const twice = [
+    { from: 220, to: 210 },
+    { from: 20, to: 10 },
+  ];
+  assert.deepEqual(editAt(320, { 'main.conf': 'b' }), twice);
+  app.read('main.conf');
+  assert.deepEqual(editAt(400, {}), []);
+});
+
 test('a file that is first read after the pod was Ready is no file of the start', (t) => {
   const app = aStartedApp(t);
   app.clock.now = 60_000;

@@ -11,7 +11,7 @@ const mountAt = (mountPath: string) => [{ name: 'config', mountPath }];
 
 /**
  * The file first changed at second 100, and last at 200. Each container mounts it and started at
- * its second, unless that is null.
+ * its second, unless that is null. The file had its present content from second 160 to 180, too.
  */
 function observe(state: FileRead['state'], starts: readonly (number | null)[], content = 'new') {
   const containers = starts.map((at, i) => ({
@@ -32,7 +32,8 @@ function observe(state: FileRead['state'], starts: readonly (number | null)[], c
     spec: { initContainers: [sidecar], containers },
     status: { phase: 'Running', containerStatuses },
   } as unknown as RawPod);
-  const files = [{ file: 'configmaps/web/app.conf', state, firstAt: 100_000, at: 200_000 }];
+  const times = { firstAt: 100_000, at: 200_000, same: [{ from: 160_000, to: 180_000 }] };
+  const files = [{ file: 'configmaps/web/app.conf', state, ...times }];
   const report: Report = {
     link: { kind: 'connected' },
     booted: true,
@@ -56,6 +57,10 @@ for (const [state, starts, expected, why] of [
   ['Unread', [null], 'Delivered Unread', 'a restart does not repeat an init container'],
   ['Restored', [1], 'Confirmed Read', 'a revert brings back what the app has read'],
   ['Restored', [150], 'Delivered Unread', 'an app that started on the reverted edit still runs it'],
+  ['Restored', [170], 'Confirmed Read', 'an app that restarted between two refusals runs stable'],
+  ['Restored', [190], 'Delivered Unread', 'an app that started on the second refused edit runs it'],
+  ['Unread', [170], 'Confirmed Read', 'an edit that comes back was read by the restart on it'],
+  ['Unread', [170, 150], 'Delivered Unread', 'each container needs a start on the present content'],
   ['Unknown', [1], 'Confirmed Unknown', 'a file that is read on request changes no proof'],
   ['Read', [1, null], 'Confirmed Read 201000', "the only reader starts the probe's clock"],
   ['Read', [1, 1], 'Confirmed Read', 'a read that may be a neighbour’s starts no clock'],

@@ -51,16 +51,18 @@ function listReaders(pod: Pod, sidecar: string | null): readonly Container[] {
 
 /** A container that starts reads the content that is in place at that moment. */
 function judgeFile(
-  { state, at, firstAt }: ReportedReads['files'][number],
+  { state, at, firstAt, same }: ReportedReads['files'][number],
   readers: readonly Container[],
 ): AppReads['files'][number]['state'] {
   if (state === 'Read' || state === 'Unknown') return state;
   const startOf = ({ starts }: Container) => starts.at(-1) ?? 0;
+  const startedOnIt = (it: Container) =>
+    startOf(it) > at || same.some(({ from, to }) => startOf(it) > from && startOf(it) <= to);
   // Without readers, only an init container has read the file, and it never runs again.
   const haveAll = (test: (it: Container) => boolean) => readers.length > 0 && readers.every(test);
-  if (haveAll((it) => startOf(it) > at)) return 'Read';
-  if (haveAll((it) => startOf(it) > at || it.endedAt !== null)) return 'Unknown';
+  if (haveAll(startedOnIt)) return 'Read';
+  if (haveAll((it) => startedOnIt(it) || it.endedAt !== null)) return 'Unknown';
   if (state === 'Unread') return state;
-  const hasOtherVersion = readers.some((it) => startOf(it) > firstAt && startOf(it) <= at);
+  const hasOtherVersion = readers.some((it) => startOf(it) > firstAt && !startedOnIt(it));
   return hasOtherVersion ? 'Unread' : 'Read';
 }
