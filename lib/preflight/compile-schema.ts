@@ -14,6 +14,7 @@ import {
 import { z } from 'zod';
 import { isMap, isObject } from '../text/json.ts';
 import { Problem } from '../text/problem.ts';
+import { isolateSubschemas } from './isolate-subschemas.ts';
 
 export type CompiledSchema = {
   readonly findErrors: (document: unknown) => readonly OutputUnit[];
@@ -126,11 +127,14 @@ export function compileSchema(written: object): CompiledSchema | Problem {
   } catch (error) {
     return new Problem((error as Error).message);
   }
-  // The validator counts what a failed `if` has looked at as evaluated. It does not inside `allOf`.
-  for (const schema of index.places.keys())
-    if (isMap(schema.if)) schema.if = { allOf: [schema.if] };
   const appliedWith = (part: Schema) =>
-    [lookup[part.$ref ?? ''], ...IN_PLACE.flatMap((key): unknown => part[key])].filter(isObject);
+    [
+      lookup[part.$ref ?? ''],
+      ...IN_PLACE.flatMap((key): unknown => part[key]),
+      ...Object.values(part.dependentSchemas ?? {}),
+    ].filter(isObject);
+  const parts = [...index.places.keys()].filter((it) => !hidesSiblings(it, draft));
+  isolateSubschemas(parts, appliedWith);
   return {
     findErrors: (document) => validate(document, root, draft, lookup, false).errors,
     needsStructure: needsStructure(root, appliedWith),
@@ -145,9 +149,7 @@ function addToIndex(value: unknown, parent: Place, index: Index, draft: SchemaDr
   const name = (uri: string) => index.named.has(uri) || index.named.set(uri, schema);
   let { base } = parent;
   const id: unknown = schema.$id ?? schema.id;
-  // Up to draft 7, the keywords beside `$ref` are ignored.
-  const ignoresId =
-    schema.$ref !== undefined && parent.pointer !== '' && ['4', '7'].includes(draft);
+  const ignoresId = parent.pointer !== '' && hidesSiblings(schema, draft);
   if (typeof id === 'string' && !ignoresId) {
     const [resource, fragment] = splitUri(id, base);
     name(fragment === '' ? resource : `${resource}#${fragment}`);
@@ -170,6 +172,11 @@ function addToIndex(value: unknown, parent: Place, index: Index, draft: SchemaDr
     if (WITH_SCHEMAS.includes(keyword) && !Array.isArray(child)) add(child, keyword);
     else for (const [key, it] of Object.entries(child)) add(it, `${keyword}/${encodePointer(key)}`);
   }
+}
+
+/** Up to draft 7, the keywords beside `$ref` are ignored. */
+function hidesSiblings({ $ref }: Schema, draft: SchemaDraft): boolean {
+  return $ref !== undefined && ['4', '7'].includes(draft);
 }
 
 function splitUri(reference: string, base: string): readonly [resource: string, fragment: string] {

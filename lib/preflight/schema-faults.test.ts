@@ -126,6 +126,31 @@ test('what a failed `if` has looked at is still unevaluated', () => {
   assert.notEqual(check('a.json', '{"tls":false,"cert":"a"}', map), 'passes');
 });
 
+const TLS = { properties: { tls: true } };
+const CLOSED = { properties: { cert: true }, unevaluatedProperties: false };
+const WITH_TLS = { $defs: { TLS, CLOSED }, $ref: '#/$defs/TLS' };
+for (const [place, schema] of [
+  ['`allOf`, beside `$ref`', { ...WITH_TLS, allOf: [CLOSED] }],
+  ['a `$ref` in `oneOf`', { ...WITH_TLS, oneOf: [{ $ref: '#/$defs/CLOSED' }] }],
+  ['`then`, after `if`', { if: TLS, then: CLOSED }],
+  ['`then`, beside `anyOf`', { anyOf: [TLS], if: true, then: CLOSED }],
+  ['`else`', { allOf: [TLS], if: false, else: CLOSED }],
+  ['`if`', { allOf: [TLS], if: CLOSED, else: false }],
+  ['`dependentSchemas`', { dependentSchemas: { tls: TLS, cert: CLOSED } }],
+] as const)
+  test(`unevaluatedProperties in ${place} allows nothing that only its neighbours know`, () => {
+    for (const it of [schema, { ...schema, unevaluatedProperties: false }]) {
+      assert.equal(check('a.json', '{"cert":1}', it), 'passes');
+      assert.notEqual(check('a.json', '{"tls":1,"cert":1}', it), 'passes');
+    }
+  });
+
+test('unevaluatedItems in `then` does not allow the item that `if` has checked', () => {
+  const schema = { if: { prefixItems: [{ const: 'tcp' }] }, then: { unevaluatedItems: false } };
+  assert.equal(check('a.json', '["udp"]', schema), 'passes');
+  assert.match(check('a.json', '["tcp"]', schema), /: \/0: the schema allows no such field$/);
+});
+
 const RATE = { required: ['rate'], properties: { rate: { type: 'integer', minimum: 1 } } };
 const TOO_LOW = /\/rate: 0 is less than 1$/;
 const manyTenants = Array.from({ length: 20_000 }, (_, i) => `t${i}: { <<: *all }\n`).join('');
