@@ -80,8 +80,8 @@ export function reloadingUntil(snapshot: Snapshot, pod: TargetPod): Millis | nul
   // The last leader may just have told this pod to reload.
   if (probes?.readiness !== undefined && isUnreported(snapshot, pod))
     return reportsDeadline(snapshot);
-  const backBy = mayReloadLateUntil(pod, policy) ?? mayRestoreUntil(pod, policy);
-  if (backBy !== null && now < backBy) return backBy;
+  const backBy = Math.max(mayReloadLateUntil(pod, policy), mayRestoreUntil(pod, policy) ?? 0);
+  if (now < backBy) return backBy;
   if (running === null) return null;
   const timesOutAt = running.at + policy.timeoutMs;
   const showsNothing = probes?.readiness === undefined && isUnconfirmed(pod);
@@ -104,12 +104,12 @@ function hasGoneBack({ rollout, stable, candidate }: Snapshot, { revision }: Run
 }
 
 /**
- * A sidecar may act on its assignment late. A pod that goes down 15 s after it was asked gets the
- * whole timeout from then, although its answer is overdue sooner.
+ * A sidecar may act on its assignment late. So a pod that becomes unready after it was asked gets
+ * the whole timeout from that moment, although its answer is overdue sooner. 0 for any other pod.
  */
-function mayReloadLateUntil(pod: TargetPod, policy: Policy): Millis | null {
+function mayReloadLateUntil(pod: TargetPod, policy: Policy): Millis {
   const { asked, ready, unreadySince } = pod;
-  if (asked === null || ready || unreadySince === null || unreadySince <= asked.at) return null;
+  if (asked === null || ready || unreadySince === null || unreadySince <= asked.at) return 0;
   return unreadySince + timeoutMs(policy);
 }
 
