@@ -22,6 +22,7 @@ export const MAX_READ_WATCH_MS = 3_600_000;
  */
 export const READ_STATES = ['Unread', 'Restored', 'Unknown', 'Read'] as const;
 
+/** `from` is the earlier end. In a frame both are ages, so `from` is the larger number. */
 export type Period = { readonly from: number; readonly to: number };
 
 export type FileRead = {
@@ -33,7 +34,7 @@ export type FileRead = {
   /** How long ago it first differed from the content that the app has read. */
   readonly firstAgoMs: number;
   /** When it had its present content since then, as between the rollbacks of two edits. */
-  readonly sameAgoMs: readonly Period[];
+  readonly sameAgoMs?: readonly Period[] | undefined;
   /** The file did not change in the last swap, but in an earlier one. */
   readonly isEarlier?: true | undefined;
 };

@@ -195,7 +195,7 @@ function withTimes(
 ): ReportedReads {
   return {
     content,
-    files: files.map(({ agoMs, firstAgoMs, sameAgoMs, ...file }) => ({
+    files: files.map(({ agoMs, firstAgoMs, sameAgoMs = [], ...file }) => ({
       ...file,
       at: now - agoMs,
       firstAt: now - firstAgoMs,

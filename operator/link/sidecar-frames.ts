@@ -92,7 +92,10 @@ const readsFields = {
         state: z.enum(READ_STATES),
         agoMs,
         firstAgoMs: agoMs,
-        sameAgoMs: z.array(z.object({ from: agoMs, to: agoMs })).max(MAX_SAME_PERIODS),
+        sameAgoMs: z
+          .array(z.object({ from: agoMs, to: agoMs }))
+          .max(MAX_SAME_PERIODS)
+          .optional(),
         isEarlier: mark,
       }),
     )

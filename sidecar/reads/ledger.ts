@@ -205,19 +205,20 @@ export function loadsUntil(ledger: Ledger, timeoutMs: number): number {
 
 export function toReport(ledger: Ledger, now: number): Reads {
   const changes = Object.entries(ledger.changes);
-  const files = changes.map(
-    ([file, change]): FileRead => ({
+  const files = changes.map(([file, change]): FileRead => {
+    const sameAgoMs = change.past
+      .filter(({ digest }) => digest === change.digest)
+      .slice(-MAX_SAME_PERIODS)
+      .map(({ from, to }) => ({ from: now - from, to: now - to }));
+    return {
       file,
       state: stateOf(ledger, file, change),
       agoMs: now - change.at,
       firstAgoMs: now - change.firstAt,
-      sameAgoMs: change.past
-        .filter(({ digest }) => digest === change.digest)
-        .slice(-MAX_SAME_PERIODS)
-        .map(({ from, to }) => ({ from: now - from, to: now - to })),
+      ...(sameAgoMs.length > 0 && { sameAgoMs }),
       ...(change.isEarlier && { isEarlier: true }),
-    }),
-  );
+    };
+  });
   const rank = ({ state }: FileRead) => READ_STATES.indexOf(state);
   const readTimes = changes.flatMap(([, it]) => (it.isEarlier ? [] : [it.read]));
   const areAllRead = readTimes.length > 0 && readTimes.every((at) => typeof at === 'number');

@@ -165,7 +165,7 @@ test('the report says when an unread file had its present content before', (t) =
     return app.report().files.find(({ file }) => file.endsWith('main.conf'))?.sameAgoMs;
   };
   editAt(100, { 'main.conf': 'b' });
-  assert.deepEqual(editAt(110, {}), []);
+  assert.deepEqual(editAt(110, {}), undefined);
   editAt(200, { 'main.conf': 'c' });
   assert.deepEqual(editAt(210, {}), [{ from: 100, to: 10 }]);
   assert.deepEqual(editAt(300, { 'main.conf': 'b' }), [{ from: 200, to: 190 }]);
@@ -176,7 +176,7 @@ test('the report says when an unread file had its present content before', (t) =
   ];
   assert.deepEqual(editAt(320, { 'main.conf': 'b' }), twice);
   app.read('main.conf');
-  assert.deepEqual(editAt(400, {}), []);
+  assert.deepEqual(editAt(400, {}), undefined);
 });
 
 test('a file that is first read after the pod was Ready is no file of the start', (t) => {
