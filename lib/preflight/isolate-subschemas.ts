@@ -13,40 +13,43 @@ export function isolateSubschemas(
   parts: readonly Schema[],
   appliedWith: (part: Schema) => readonly Schema[],
 ): void {
-  const closed = findClosed(parts, appliedWith);
+  const readers = parts.filter((it) => 'unevaluatedProperties' in it || 'unevaluatedItems' in it);
+  const edges = parts.flatMap((parent) => appliedWith(parent).map((child) => ({ parent, child })));
+  const parents = Map.groupBy(edges, ({ child }) => child);
+  const aboveReader = follow(readers, (it) => parents.get(it)?.map(({ parent }) => parent) ?? []);
+  const belowReader = follow(readers, appliedWith);
   for (const part of parts) {
-    // `$ref` comes first, so its target starts with an empty list anyway.
+    // The validator checks `$ref` first, so the list is still empty for its target.
     const { $ref: _, ...others } = part;
-    if (appliedWith(others).some((it) => closed.has(it))) moveIntoAllOf(part);
+    if (appliedWith(others).some((it) => aboveReader.has(it)))
+      moveIntoAllOf(part, belowReader.has(part));
     // The fields that a failed `if` has looked at must not stay on the list.
     else if (isMap(part.if)) part.if = { allOf: [part.if] };
   }
 }
 
-/** The parts that have one of the two keywords, or apply a subschema with one to the same value. */
-function findClosed(
-  parts: readonly Schema[],
-  appliedWith: (part: Schema) => readonly Schema[],
+/** The `first` schemas, and all that `next` leads to from them. */
+function follow(
+  first: readonly Schema[],
+  next: (part: Schema) => readonly Schema[],
 ): ReadonlySet<Schema> {
-  const closed = new Set(
-    parts.filter((it) => 'unevaluatedProperties' in it || 'unevaluatedItems' in it),
-  );
-  const edges = parts.flatMap((parent) => appliedWith(parent).map((child) => ({ parent, child })));
-  const parents = Map.groupBy(edges, ({ child }) => child);
-  for (const part of closed) for (const { parent } of parents.get(part) ?? []) closed.add(parent);
-  return closed;
+  const found = new Set(first);
+  for (const part of found) for (const it of next(part)) found.add(it);
+  return found;
 }
 
-function moveIntoAllOf(part: Schema): void {
-  const { $ref, if: condition, dependentSchemas = {}, allOf = [] } = part;
+/** `isListRead`: this part, or one that applies it, has one of the two keywords. */
+function moveIntoAllOf(part: Schema, isListRead: boolean): void {
+  const { $ref, if: condition, then = {}, dependentSchemas = {}, allOf = [] } = part;
   const moved: Schema[] = Object.entries(dependentSchemas).map(([key, it]) => ({
     dependentSchemas: { [key]: it },
   }));
   if ($ref !== undefined) moved.push({ $ref });
   if (condition !== undefined) {
     // `not` adds nothing to the list, so `then` does not see the fields of the condition.
-    const branches = { then: { allOf: [condition, part.then ?? {}] }, else: part.else ?? {} };
-    moved.push({ if: { not: { not: condition } }, ...branches });
+    moved.push({ if: { not: { not: condition } }, then, else: part.else ?? {} });
+    // This adds them for the part itself. It checks the condition a second time.
+    if (isListRead) moved.push({ anyOf: [condition, {}] });
   }
   for (const keyword of ['$ref', 'if', 'then', 'else', 'dependentSchemas']) delete part[keyword];
   part.allOf = [...allOf, ...moved];

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NO_TIMEOUT_MS } from '../process/testing/no-timeout.ts';
+import { Problem } from '../text/problem.ts';
+import { compileSchema } from './compile-schema.ts';
 import { buildSchemaInput, faultsBySchema, validateInChildProcess } from './schema-faults.ts';
 
 const schema = {
@@ -144,6 +146,30 @@ for (const [place, schema] of [
       assert.notEqual(check('a.json', '{"tls":1,"cert":1}', it), 'passes');
     }
   });
+
+test('a failed `then` does not blame the field that its condition has checked', () => {
+  const then = {
+    properties: { tls: true, cert: { type: 'string' } },
+    unevaluatedProperties: false,
+  };
+  const schema = { if: TLS, then, unevaluatedProperties: false };
+  assert.doesNotMatch(check('a.json', '{"tls":true,"cert":1}', schema), /passes|\/tls/);
+});
+
+test('a schema that recurses through `if` checks each level once', () => {
+  const then = { properties: { child: true }, unevaluatedProperties: false };
+  const compiled = compileSchema({ if: { properties: { child: { $ref: '#' } } }, then });
+  assert.ok(!(compiled instanceof Problem));
+  let visits = 0;
+  const nest = (depth: number): object =>
+    depth === 0 ? new Proxy({}, { has: () => ++visits < 0 }) : { child: nest(depth - 1) };
+  const countVisits = (depth: number) => {
+    visits = 0;
+    assert.deepEqual(compiled.findErrors(nest(depth)), []);
+    return visits;
+  };
+  assert.equal(countVisits(8), countVisits(1));
+});
 
 test('unevaluatedItems in `then` does not allow the item that `if` has checked', () => {
   const schema = { if: { prefixItems: [{ const: 'tcp' }] }, then: { unevaluatedItems: false } };
