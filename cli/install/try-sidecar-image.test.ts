@@ -73,6 +73,28 @@ test('one failed pull does not fail the install', async (t) => {
   assert.match(messages.at(-1) ?? '', /is ready/);
 });
 
+test('a pull that fails late, or before kubectl does, fails the install', async (t) => {
+  const waiting = { reason: 'ErrImagePull', message: 'i/o timeout' };
+  const { machine } = aCluster(t, { waiting });
+  const creating = { state: { waiting: { reason: 'ContainerCreating' } } };
+  const isLook = (words: string[]) => words.join(' ').includes('get pod/try');
+  let looks = 0;
+  const late = (...words: [string, ...string[]]) =>
+    isLook(words) && ++looks <= 110
+      ? JSON.stringify({ status: { containerStatuses: [creating] } })
+      : machine.read(...words);
+  await assert.rejects(install({ ...machine, read: late }, OPTIONS), /pulled: i\/o timeout/);
+  looks = 0;
+  const broken = (...words: [string, ...string[]]) => {
+    if (isLook(words) && ++looks > 3) throw new SetupError('connection refused');
+    return machine.read(...words);
+  };
+  await assert.rejects(install({ ...machine, read: broken }, OPTIONS), /pulled: i\/o timeout/);
+  // Ctrl-C makes the running kubectl fail, and the next pause notices it.
+  const pause = () => Promise.reject(new SetupError('Interrupted.'));
+  await assert.rejects(install({ ...machine, read: broken, pause }, OPTIONS), /Interrupted/);
+});
+
 test('neither a failed delete nor Ctrl-C makes the install succeed', async (t) => {
   const { machine } = aCluster(t, { waiting: { reason: 'ErrImagePull' } });
   const read = (...words: [string, ...string[]]) => {

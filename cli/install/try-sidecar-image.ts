@@ -44,7 +44,7 @@ async function runTrialPod(machine: Machine, kubectl: Kubectl): Promise<Problem 
   if (pod === undefined) return null;
   if (pod.spec?.imagePullSecrets?.length)
     machine.say(
-      'Your pods do not get imagePullSecrets. If they need a login for the image of the sidecar, set sidecar.imagePullSecrets.',
+      'The value imagePullSecrets applies only to the pods of Fleet Reload. If your pods need a login for the image of the sidecar, set sidecar.imagePullSecrets.',
     );
   const file = join(machine.folder, 'sidecar-image.json');
   writeFileSync(file, JSON.stringify(pod));
@@ -97,18 +97,26 @@ async function awaitPull(
   readPod: () => string | Problem,
 ): Promise<Problem | null> {
   let failures = 0;
-  for (let tries = 0; tries < TRIES; tries += 1) {
+  let pullError: string | null = null;
+  let problem = new Problem('Its pod has not started.');
+  for (let tries = 0; tries < TRIES && failures <= FAILING_TRIES; tries += 1) {
     const pod = readPod();
-    if (pod instanceof Problem) return pod;
+    if (pod instanceof Problem) {
+      // Ctrl-C makes kubectl fail, too. The pause then throws.
+      await machine.pause(PAUSE_MS);
+      problem = pod;
+      break;
+    }
     const state = (JSON.parse(pod) as V1Pod).status?.containerStatuses?.[0]?.state;
     if (state?.running || state?.terminated) return null;
     const { reason = '', message = reason } = state?.waiting ?? {};
-    if (PULL_ERRORS.includes(reason)) failures += 1;
-    if (FINAL_ERRORS.includes(reason) || failures > FAILING_TRIES)
-      throw new SetupError(
-        `The chart is installed, but the sidecar's image cannot be pulled: ${message}\nPods that get the sidecar would not start. Install again with the right --sidecar-image, or the right value sidecar.image.`,
-      );
+    pullError = [...PULL_ERRORS, ...FINAL_ERRORS].includes(reason) ? message : null;
+    if (FINAL_ERRORS.includes(reason)) break;
+    if (pullError !== null) failures += 1;
     await machine.pause(PAUSE_MS);
   }
-  return new Problem('Its pod has not started.');
+  if (pullError === null) return problem;
+  throw new SetupError(
+    `The chart is installed, but the sidecar's image cannot be pulled: ${pullError}\nPods that get the sidecar would not start. Install again with the right --sidecar-image, or the right value sidecar.image.`,
+  );
 }
