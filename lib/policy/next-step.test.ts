@@ -104,7 +104,7 @@ test('a failed release without a rollback names the way back, if the pods served
   assert.match(nextStep('statefulset/db') ?? '', /migrated the data, .* rollback db -n shop 4$/);
   // For example, the certificate of stable has expired.
   assert.equal(nextStep(undefined), null);
-  for (const noWaves of ['NeverReady', 'Unhealthy', 'GoingBack']) {
+  for (const noWaves of ['NeverReady', 'Unhealthy', 'GoingBack', 'NoPods']) {
     assert.equal(nextStep('statefulset/db', { noWaves }), null);
     assert.equal(nextStep('statefulset/db', { releases: [{ noWaves }] }), null);
   }

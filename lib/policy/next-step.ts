@@ -76,11 +76,11 @@ function sayRevert(
   return has('PodsFailing') && !isInMessage ? `if the last change is the cause, ${revert}` : null;
 }
 
-/** False if the rollout has skipped its waves because the state before it was bad. */
+/** False if the rollout has skipped its waves because the state before it was bad, or had no pods. */
 function wasStableServing(status: ReloadPolicyStatus): boolean {
   const { noWaves, releases = [] } = status.memory?.progress ?? {};
   return ![noWaves, ...releases.map((it) => it.noWaves)].some(
-    (why) => why === 'NeverReady' || why === 'Unhealthy' || why === 'GoingBack',
+    (why) => why === 'NeverReady' || why === 'Unhealthy' || why === 'GoingBack' || why === 'NoPods',
   );
 }
 
