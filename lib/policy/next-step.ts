@@ -76,7 +76,7 @@ function sayRevert(
   return has('PodsFailing') && !isInMessage ? `if the last change is the cause, ${revert}` : null;
 }
 
-/** False if the rollout has skipped its waves because the state before it was bad, or had no pods. */
+/** False if the rollout has skipped its waves because nothing was serving well before it. */
 function wasStableServing(status: ReloadPolicyStatus): boolean {
   const { noWaves, releases = [] } = status.memory?.progress ?? {};
   return ![noWaves, ...releases.map((it) => it.noWaves)].some(
