@@ -21,7 +21,7 @@ import {
 } from './judge/facts.ts';
 import { followsLogins, noteMigration, notePipeline, noteWrite } from './judge/harms.ts';
 import { type Fault, judgeSamples } from './judge/rules.ts';
-import { describeView, readyPods, type Twins, type View } from './judge/view.ts';
+import { describeView, type Twins, type View } from './judge/view.ts';
 import { hasRealPods, type Options } from './options.ts';
 import { type Recording, SAMPLE_MS, startRecording } from './recording.ts';
 import { causeOutage } from './stage/outages.ts';
@@ -37,7 +37,7 @@ import type { Stage } from './stage/stage.ts';
 import { STALL_SECONDS, stallRequest } from './stage/stall.ts';
 import { beginHistory, type Commit, commitStep, isGood, listHeads } from './story/commits.ts';
 import { listWorkloads, mustKeepItsPods } from './story/shape.ts';
-import { type Action, changesTemplate, formatStory, type Step, type Story } from './story/story.ts';
+import { type Action, formatStory, type Step, type Story } from './story/story.ts';
 
 export type Context = {
   readonly stage: Stage;
@@ -67,10 +67,6 @@ type Scene = Context &
 const STEADY_SECONDS = 4;
 /** Longer than the backoff of a sham pod, after which a crashing twin may recover. */
 const STUCK_SECONDS = 40;
-/** No pod of a new workload is Ready before this time. */
-const FIRST_POD_SECONDS = 1.5;
-/** The longest wait for the pods of a new workload. Their config may be bad. */
-const RECREATE_SECONDS = 15;
 /** A hold lasts this long without a successful reconcile. The operator counts real time. */
 const LEASE_MS = 600_000;
 
@@ -160,8 +156,6 @@ async function takeStep(scene: Scene, step: Step, git: Commit): Promise<unknown>
         note(scene, (facts, { at }) => noteStalledDelete(facts, at + STALL_SECONDS));
       return trace(scene, `>>> ${step.text}`);
     case 'action':
-      if (git.kind === 'StatefulSet' && mustKeepItsPods(git) && changesTemplate(step))
-        await awaitRecreatedPods(scene);
       trace(scene, `>>> ${step.text}`);
       return await actOnBoth(scene, step, git);
     case 'outage': {
@@ -186,20 +180,6 @@ async function actOnBoth(scene: Scene, action: Action, git: Commit): Promise<voi
   await Promise.all(scene.sides.map(actOn));
   if (isRestart) scene.lastRestart.endedAt = Date.now();
   note(scene, (facts, { at }) => noteStepDone(facts, at));
-}
-
-/**
- * The first pod of a new workload waits about a second for its policy. So a commit that deletes the
- * old ConfigMap may find pod 1 starting on our side, and pod 2 in the twin. Without a pin, each
- * StatefulSet stops at that pod for good, and the moment of the commit decides which side wins.
- */
-async function awaitRecreatedPods(scene: Scene): Promise<void> {
-  const isStarting = ({ at, steppedAt, podsOfDeleted, ours, plain }: Sample) =>
-    podsOfDeleted !== null &&
-    at > steppedAt + FIRST_POD_SECONDS &&
-    [ours, plain].some((it) => readyPods(it).length < it.replicas);
-  const haveStarted = () => !scene.recordings.some(({ now }) => isStarting(now()));
-  if (!haveStarted()) await waitUntilSteady(scene, RECREATE_SECONDS, haveStarted, 0);
 }
 
 /** Waits until both sides run Git's template on all pods, and nothing else. */

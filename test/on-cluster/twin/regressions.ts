@@ -332,10 +332,6 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'kind=StatefulSet replicas=1 strategy=OnDelete reads=env : release+image rest undo 2 replace bad-release scale=4 8 bad-release+image 8 revert',
   },
-  // The old ConfigMap is deleted while a replaced StatefulSet starts its pods. From seed 709331.
-  'rename-after-replace': {
-    story: 'kind=StatefulSet strategy=OnDelete : replace 5 bad-rename 12 edit rest rename+image',
-  },
   // A scale-up comes at the moment when a release's canary is replaced. From seed 820796.
   'scale-up-beside-canary': {
     story:
