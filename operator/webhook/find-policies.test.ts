@@ -126,6 +126,24 @@ test('a pod from a chart waits for the policies that Helm creates after it', asy
   assert.deepEqual(answer, chartPolicies);
 });
 
+test('only the first pods of a new policy wait for further policies', async () => {
+  const clock = turnedClock();
+  const creationTimestamp = new Date(clock.now()).toISOString();
+  const known = [{ ...policy, metadata: { ...policy.metadata, creationTimestamp } }];
+  const policiesFor = createPolicyFinder({ known: () => known, list: async () => [], clock });
+  const answered: string[] = [];
+  const review = (name: string) => void policiesFor('shop', webPod).then(() => answered.push(name));
+  review('first');
+  await advance(clock, 200);
+  review('second');
+  await advance(clock, 50);
+  assert.deepEqual(answered, []);
+  await advance(clock, 50);
+  review('third');
+  await advance(clock, 0);
+  assert.deepEqual(answered, ['first', 'second', 'third']);
+});
+
 test('a pod waits until the operator has reconciled its new policy once', async () => {
   const clock = turnedClock();
   const policyAt = (observedGeneration: number) => ({

@@ -47,6 +47,7 @@ const WATCH_LAG_MS = 300;
 const TIMEOUT_MS = 2_200;
 /** A policy counts as new for this long. Its creationTimestamp has only whole seconds. */
 const NEW_POLICY_MS = 3_000;
+const MAX_NEW_POLICIES = 10_000;
 
 /**
  * Returns the policies from the watch. If none of them selects the pod, it asks the API server,
@@ -65,11 +66,13 @@ export function createPolicyFinder({
 }: PolicyFinderOptions): FindPolicies {
   const mayList = createBucket(LIST_RATE, clock);
   const wait = createBoundedWait(clock);
-  const waitForWatch = () => new Promise<void>((resolve) => clock.after(WATCH_LAG_MS, resolve));
+  const sleep = (ms: number) => new Promise<void>((resolve) => clock.after(ms, resolve));
+  /** By uid: when a review first saw a new policy. */
+  const seenAt = createExpiring<number>(MAX_NEW_POLICIES, clock.now);
   const listFromApiServer = oneAtATime(async (namespace) => {
     const found = mayList() ? await list(namespace) : null;
     if (found !== null) return found;
-    await waitForWatch();
+    await sleep(WATCH_LAG_MS);
     return watchedPolicies(namespace);
   });
   const isNew = ({ metadata }: ReloadPolicy) =>
@@ -93,15 +96,24 @@ export function createPolicyFinder({
     return watchedPolicies(namespace);
   }
 
-  /** A new policy may be the first of several that are created together. */
+  /**
+   * A new policy may be the first of several that are created together. The wait counts from its
+   * first review, so that it delays only a workload's first pods.
+   */
   async function awaitFurtherPolicies(search: Search, known: Policies): Promise<Policies> {
     const { namespace, pod, deadline } = search;
-    const hasTime = clock.now() + WATCH_LAG_MS < deadline;
-    if (!hasTime || !selecting(pod, known).some(isNew)) return known;
-    await waitForWatch();
+    const until = Math.max(...selecting(pod, known).filter(isNew).map(noteSeen)) + WATCH_LAG_MS;
+    if (until <= clock.now() || until >= deadline) return known;
+    await sleep(until - clock.now());
     const watched = watchedPolicies(namespace);
     const hasMore = selecting(pod, watched).length > selecting(pod, known).length;
     return hasMore ? await awaitFurtherPolicies(search, watched) : known;
+  }
+
+  function noteSeen({ metadata: { uid } }: ReloadPolicy): number {
+    const at = seenAt.get(uid) ?? clock.now();
+    seenAt.set(uid, at, at + NEW_POLICY_MS);
+    return at;
   }
 
   /** A policy that replaces pods adds no sidecar, so it needs no CA and is not awaited. */
