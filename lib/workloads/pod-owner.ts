@@ -35,6 +35,9 @@ export type Controller = {
   readonly name: string;
 };
 
+/** The API server adds this many characters to a generateName. */
+const RANDOM_SUFFIX_LENGTH = 5;
+
 const NO_OWNER: PodOwner = { owner: null, templateHash: null };
 
 /** Returns the pod's workload, and the hash of the template that the pod was created from. */
@@ -43,13 +46,14 @@ export function ownerOf(metadata: Metadata = {}): PodOwner {
 }
 
 /**
- * A detached pod has left its ReplicaSet, but its generateName is still `<deployment>-<hash>-`.
- * Null for other pods.
+ * A detached pod has left its ReplicaSet, but its generateName is still `<deployment>-<hash>-`. A
+ * restore from a backup drops that field, and keeps the name. Null for other pods.
  */
 function ownerOfDetachedPod({
   labels = {},
   ownerReferences = [],
-  generateName = '',
+  name = '',
+  generateName = name.slice(0, -RANDOM_SUFFIX_LENGTH),
 }: Metadata): PodOwner | null {
   const label = labels[TEMPLATE_HASH];
   if (!label?.startsWith(DETACHED_PREFIX)) return null;
@@ -65,6 +69,11 @@ function ownerOfDetachedPod({
     ...(isOrphan && { isOrphan }),
     ...(hasOtherOwners && { hasOtherOwners }),
   };
+}
+
+/** The generateName by which a detached pod names its Deployment. A restored pod lacks it. */
+export function generateNameOf({ owner, templateHash }: PodOwner): string | undefined {
+  return owner === null ? undefined : `${owner.name}-${templateHash}-`;
 }
 
 function ownerByController({ labels = {}, ownerReferences = [] }: Metadata): PodOwner {

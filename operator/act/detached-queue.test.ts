@@ -154,6 +154,7 @@ test('the Deployment becomes the controller of a detached pod only after the Rep
   const patch = [
     { op: 'test', path: '/metadata/uid', value: 'old' },
     { op: 'test', path: '/metadata/labels/pod-template-hash', value: 'detached-5d9c7b' },
+    { op: 'add', path: '/metadata/generateName', value: 'web-5d9c7b-' },
     { op: 'test', path: '/metadata/ownerReferences', value: null },
     { op: 'add', path: '/metadata/ownerReferences', value: [] },
     { op: 'add', path: '/metadata/ownerReferences/-', value: deployment },

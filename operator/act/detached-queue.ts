@@ -10,6 +10,7 @@ import { findByName, type Kube, PODS, pathIn, pathOf } from '../../lib/kube/clie
 import { createQueue, SLOW_TURNS, type Time } from '../../lib/kube/queue.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { DETACHED_PREFIX, TEMPLATE_HASH } from '../../lib/workloads/pod-marks.ts';
+import { generateNameOf } from '../../lib/workloads/pod-owner.ts';
 import { isAvailable, type Pod } from '../../lib/workloads/pods.ts';
 import { selects } from '../../lib/workloads/selector.ts';
 import { isAlive, isTargetPod } from '../observe/pods/selected-pods.ts';
@@ -41,6 +42,7 @@ export async function adopt(
       path: `/metadata/labels/${TEMPLATE_HASH}`,
       value: `${DETACHED_PREFIX}${templateHash}`,
     },
+    { op: 'add', path: '/metadata/generateName', value: generateNameOf({ owner, templateHash }) },
     ...(hasOtherOwners ? [] : createList),
     { op: 'add', path: `${path}/-`, value: asController(owner, ownerUid) },
   ];

@@ -20,6 +20,7 @@ import type { CallOptions } from '../../lib/kube/transport.ts';
 import type { Millis, Plan, Restarts } from '../../lib/model/situation.ts';
 import { messageForUser } from '../../lib/workloads/jobs.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/workloads/pod-marks.ts';
+import { generateNameOf } from '../../lib/workloads/pod-owner.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import { matches } from '../../lib/workloads/selector.ts';
 import { ownsPodsDirectly } from '../../lib/workloads/workload-id.ts';
@@ -210,13 +211,14 @@ export async function deletePod({ namespace, name, uid }: Pod, kube: Kube): Prom
  * the deletion of a pod with another owner, and create or delete no pods for at least five minutes.
  */
 export async function detachPod(
-  { namespace, name, uid, templateHash, controllerUid, hasUsersSafeToEvict }: Pod,
+  { namespace, name, uid, owner, templateHash, controllerUid, hasUsersSafeToEvict }: Pod,
   kube: Kube,
   controller: object | null = null,
 ): Promise<void> {
   const labels = { [TEMPLATE_HASH]: `${DETACHED_PREFIX}${templateHash}` };
   const metadata = {
     uid,
+    generateName: generateNameOf({ owner, templateHash }),
     labels,
     ...(controller && { ownerReferences: [...dropOwners(controllerUid), controller] }),
     ...(!hasUsersSafeToEvict && { annotations: { [SAFE_TO_EVICT]: 'true' } }),

@@ -196,6 +196,9 @@ spec:
         [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key in ['cluster-autoscaler.kubernetes.io/safe-to-evict', 'fleetreload.dev/refused-generation', 'fleetreload.dev/woken-at']
         || variables.annotations[?key] == variables.annotationsBefore[?key]))
       message: the operator cannot change pod annotations other than cluster-autoscaler.kubernetes.io/safe-to-evict, fleetreload.dev/refused-generation and fleetreload.dev/woken-at
+    # The next rule trusts this field. A pod that was restored from a backup lacks it.
+    - expression: "!has(oldObject.metadata.generateName) || object.metadata.?generateName == oldObject.metadata.?generateName"
+      message: the operator cannot change a pod's generateName
     - expression: >-
         variables.owners.all(owner, owner in variables.ownersBefore || (owner.apiVersion == 'apps/v1' && owner.kind == 'Deployment'
         && owner.?controller.orValue(false) && !owner.?blockOwnerDeletion.orValue(false)

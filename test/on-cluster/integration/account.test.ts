@@ -322,6 +322,7 @@ const CHANGES_OF_PODS: readonly (readonly [what: string, change: object])[] = [
   ['whether it has that hash', { metadata: { labels: { 'pod-template-hash': null } } }],
   ['another annotation', { metadata: { annotations: { a: 'b' } } }],
   ['its finalizers', { metadata: { finalizers: ['a/b'] } }],
+  ['the Deployment that it names', { metadata: { generateName: 'api-5d9c7b-' } }],
   [
     'its owner, to another Deployment',
     { metadata: { ownerReferences: [{ ...DETACHED.ownerReferences[0], name: 'api' }] } },
