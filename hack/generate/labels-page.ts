@@ -107,10 +107,14 @@ const INTERNAL: Entries = {
   leader: ["label of the operator's pod", 'Lets a Service select the leader.'],
   'live-secret': [
     'annotation of a pinned pod',
-    'Marks a pod that reads a Secret live: `true` if the pinned value was revoked, and `unwatched` if no leader answered or another source was missing.',
+    'Marks a pod that reads a Secret live: `true` if the pinned value was revoked, and `unwatched` if no leader answered, another source was missing, or the pod was restored.',
   ],
   'made-for': ['annotation of a Job', 'Identifies the content and template that the Job checks.'],
   'next-ca-since': ["annotation of our CA's Secret", 'Says when the next CA was created.'],
+  'pinned-secrets': [
+    'annotation of a pinned pod',
+    'Names its pinned Secrets, which the pod reads directly after a restore from a backup.',
+  ],
   policy: ['label of a Job or `<source>-stable`', 'Names the policy that it belongs to.'],
   'chart-spec': [
     'annotation of the ReloadClass `default`',

@@ -52,7 +52,11 @@ test('every kind of reference to a source is rewritten to its copy, and nothing 
   assert.deepEqual(spec, parse(PINNED).spec);
   assert.deepEqual(metadata, {
     labels: { app: 'web' },
-    annotations: { 'fleetreload.dev/revision': 'cccccccccccccccc', 'fleetreload.dev/slot': 'p-1' },
+    annotations: {
+      'fleetreload.dev/pinned-secrets': 'login',
+      'fleetreload.dev/revision': 'cccccccccccccccc',
+      'fleetreload.dev/slot': 'p-1',
+    },
   });
 });
 

@@ -5,7 +5,7 @@
 
 import type { RevokedSecret } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { SOURCES_MAX, type Source, withoutHash } from '../../crds/source.ts';
+import { type Source, withoutHash } from '../../crds/source.ts';
 import { findSource, type SourceKind } from '../sources/content.ts';
 import { type Names, objectFor } from '../sources/names.ts';
 import {
@@ -19,8 +19,8 @@ import {
   withoutDigest,
 } from '../sources/revisions.ts';
 import {
-  isSidecarContainer,
   LIVE_SECRET_ANNOTATION,
+  PINNED_SECRETS_ANNOTATION,
   SLOT_ANNOTATION,
 } from '../workloads/pod-marks.ts';
 import {
@@ -38,8 +38,6 @@ import { checkVolumeKeys, describeSource } from './eligibility.ts';
 
 /** An annotation of a pinned pod with the revision that it was made with. It is for people only. */
 export const REVISION_ANNOTATION = 'fleetreload.dev/revision';
-
-const BOOTSTRAP_SECRET = /^\/fleet\/bootstrap\/secrets\/([^/]+)$/;
 
 export type PinOptions = {
   readonly revision: string;
@@ -93,6 +91,7 @@ export function pinPod(pod: PodManifest, options: PinOptions): PodManifest | nul
     pinPrefix: withoutDigest(pinnedName(source.name, null)),
   }));
   let liveMark: 'true' | 'unwatched' | undefined;
+  const pinnedSecrets = new Set<string>();
   const renamed = withRenamedSources(pod, (kind, name) => {
     const prefix = isPin(name) ? withoutDigest(name) : null;
     const source = candidates.find(
@@ -113,14 +112,25 @@ export function pinPod(pod: PodManifest, options: PinOptions): PodManifest | nul
     // A required source that is absent keeps its name. The pod then waits for it, and starts as
     // soon as it is created.
     const isRequiredButAbsent = source.digest == null && !optional.has(`${kind}/${name}`);
-    return isRequiredButAbsent ? null : pinnedName(source.name, source.digest);
+    if (isRequiredButAbsent) return null;
+    // A Secret that gets a new name with each edit has no later value to go back to.
+    if (kind === 'Secret' && objectFor(aliasesBySource, source) === source.name)
+      pinnedSecrets.add(source.name);
+    return pinnedName(source.name, source.digest);
   });
   if (renamed === null) return null;
   // A mark that came from the template would have each pod replaced again.
-  const { [LIVE_SECRET_ANNOTATION]: _, ...ownAnnotations } = pod.metadata?.annotations ?? {};
+  const {
+    [LIVE_SECRET_ANNOTATION]: _,
+    [PINNED_SECRETS_ANNOTATION]: __,
+    ...ownAnnotations
+  } = pod.metadata?.annotations ?? {};
   const annotations = {
     ...ownAnnotations,
     ...(liveMark && { [LIVE_SECRET_ANNOTATION]: liveMark }),
+    ...(pinnedSecrets.size > 0 && {
+      [PINNED_SECRETS_ANNOTATION]: [...pinnedSecrets].toSorted().join(','),
+    }),
     [REVISION_ANNOTATION]: revision,
     [SLOT_ANNOTATION]: slot,
   };
@@ -134,31 +144,6 @@ export function withLiveBootstrap(pod: PodManifest, { status }: ReloadPolicy): P
     const name = uneditedSecrets.find((it) => kind === 'Secret' && isStableOf(it, object));
     return name === undefined ? null : objectFor(names, { kind, name });
   });
-  return renamed ?? pod;
-}
-
-/**
- * A restore may bring back `<source>-stable` with a password that has been replaced since. So a
- * sidecar starts on the user's Secret, unless a policy with a stable revision maintains that copy.
- */
-export function withoutRestoredSecrets(
-  pod: PodManifest,
-  policies: readonly ReloadPolicy[],
-): PodManifest {
-  const sources = allContainers(pod)
-    .filter(isSidecarContainer)
-    .flatMap(({ volumeMounts = [] }) => volumeMounts)
-    .flatMap(({ mountPath }) => BOOTSTRAP_SECRET.exec(mountPath)?.[1] ?? []);
-  if (sources.length === 0) return pod;
-  const maintained = new Set(
-    policies
-      .filter(({ status }) => status?.stableRevision !== undefined)
-      .flatMap(({ spec }) => spec.sources.map(({ secret }) => secret?.name)),
-  );
-  const unwatched = sources.slice(0, SOURCES_MAX).filter((name) => !maintained.has(name));
-  const renamed = withRenamedSources(pod, (kind, object) =>
-    kind === 'Secret' ? (unwatched.find((name) => isStableOf(name, object)) ?? null) : null,
-  );
   return renamed ?? pod;
 }
 

@@ -19,11 +19,11 @@ import {
 import { pinCronJobPod } from '../../lib/inject/cron-jobs.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
 import { hasInjectedSidecar, hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
+import { REVISION_ANNOTATION, withLiveBootstrap } from '../../lib/inject/pin.ts';
 import {
-  REVISION_ANNOTATION,
-  withLiveBootstrap,
-  withoutRestoredSecrets,
-} from '../../lib/inject/pin.ts';
+  withoutRestoredBootstrap,
+  withoutRestoredPins,
+} from '../../lib/inject/restored-secrets.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { cut } from '../../lib/text/cut.ts';
 import { escaped, firstLine } from '../../lib/text/one-line.ts';
@@ -229,18 +229,31 @@ async function reviewPod(
   );
   const results = [...pinResults, ...sidecarResults];
   if (results.length === 0)
-    return answerWithoutPolicy(review, withoutRestoredSecrets(newPod, policies), injections);
+    return answerWithoutPolicy(
+      review,
+      withoutRestoredSecrets(newPod, policies, timing),
+      injections,
+    );
   const admitted =
     pinning?.kind === 'pinned'
       ? pinning.pod
       : await withRotatedSecrets(
-          withoutRestoredSecrets(withSidecars, policies),
+          withoutRestoredSecrets(withSidecars, policies, timing),
           injections,
           policies,
           options,
         );
   const pod = annotateRefusals(admitted, results.filter(isRefusal), policies);
   return answerWithResults(review, pod, results, pinning);
+}
+
+function withoutRestoredSecrets(
+  pod: PodManifest,
+  policies: readonly ReloadPolicy[],
+  { isRepeat }: ReviewTiming,
+): PodManifest {
+  // The first review may have pinned the pod, for a policy that the watch does not show yet.
+  return withoutRestoredBootstrap(isRepeat ? pod : withoutRestoredPins(pod, policies), policies);
 }
 
 async function mustAwaitAutoscaler(

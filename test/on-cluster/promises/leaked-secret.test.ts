@@ -169,6 +169,29 @@ story('a value that was held back stays so if the policy is created again', asyn
   assert.deepEqual(await testApp.responses(HANG_MS), Array(3).fill(`1 1 1 ${LEAKED}`));
 });
 
+story('a restored pod gets the value that was rotated since its backup', async (stage) => {
+  const testApp = await createTestApp(stage);
+  const restore = await backUpAndDelete(testApp);
+  await testApp.apply(secretWith('rotated'));
+  await restore('Secret', 'ConfigMap', 'Pod');
+  await until('both pods are Ready', () => testApp.pods().filter(isReady).length === 2);
+  assert.deepEqual(await testApp.responses(HANG_MS), Array(2).fill('1 1 1 rotated'));
+
+  await restore('ReplicaSet', 'Deployment', 'ReloadPolicy');
+  await testApp.edit('2');
+  await settlesOn(testApp, '2 2 2 rotated');
+});
+
+story('restored pods that have started on a refused value go back to stable', async (stage) => {
+  const testApp = await createTestApp(stage);
+  await testApp.apply(secretWith('bad'));
+  await testApp.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
+  await settlesOn(testApp, `1 1 1 ${LEAKED}`);
+  const restore = await backUpAndDelete(testApp);
+  await restore('Secret', 'ConfigMap', 'Pod', 'ReplicaSet', 'Deployment', 'ReloadPolicy');
+  await settlesOn(testApp, `1 1 1 ${LEAKED}`);
+});
+
 const sidecarStory = storiesOf(
   nodeKind({
     replicas: 2,
@@ -229,6 +252,34 @@ async function recreatePolicy(testApp: StartingWorkload): Promise<void> {
     'the new policy has a stable revision',
     async () => (await readStable()) === testApp.status().stableRevision,
   );
+}
+
+/**
+ * Deletes the app, its policy and our copies. The returned function restores some kinds as a backup
+ * tool does: without the status, the uids, the owners and generateName.
+ */
+async function backUpAndDelete({ namespace, pods }: StartingWorkload) {
+  type Item = { kind: string; metadata: { name: string; labels?: object; annotations?: object } };
+  const run = (...args: string[]) => kubectl([...args, '-n', namespace]);
+  const list = async (...args: string[]) =>
+    (JSON.parse(await run('get', ...args, '-o', 'json')) as { items: Item[] }).items;
+  const copies = ['secrets,configmaps', '-l', 'fleetreload.dev/copy'];
+  const backup = [...(await list(...copies)), ...(await list('pods,rs,deployments,rp'))];
+  await run('delete', 'reloadpolicies,deployments,reloads', '--all', '--cascade=foreground');
+  await until('the pods are gone', () => pods().length === 0);
+  await run('delete', ...copies);
+  return async (...kinds: readonly string[]) => {
+    const items = kinds
+      .flatMap((kind) => backup.filter((it) => it.kind === kind))
+      .filter(({ metadata }) => !('deletionTimestamp' in metadata))
+      .map(({ metadata: { name, labels, annotations }, ...item }) => ({
+        ...item,
+        status: undefined,
+        metadata: { name, labels, annotations },
+      }));
+    const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+    await kubectl(['create', '-n', namespace, '-f', '-'], manifest);
+  };
 }
 
 function secretWith(value: string, annotations = {}) {
