@@ -388,6 +388,10 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, delete]
+  # Notice the fix of a refused edit when there is no leader. Otherwise `helm upgrade` would succeed on the old config.
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [get]
   # Without a leader, a held DaemonSet must still leave a node whose labels have changed.
   - apiGroups: [""]
     resources: [nodes]
@@ -1161,6 +1165,9 @@ spec:
         [variables.annotations, variables.annotationsBefore].all(some, some.all(key, key in ['cluster-autoscaler.kubernetes.io/safe-to-evict', 'fleetreload.dev/refused-generation', 'fleetreload.dev/woken-at']
         || variables.annotations[?key] == variables.annotationsBefore[?key]))
       message: the operator cannot change pod annotations other than cluster-autoscaler.kubernetes.io/safe-to-evict, fleetreload.dev/refused-generation and fleetreload.dev/woken-at
+    # The next rule trusts this field. A pod that was restored from a backup lacks it.
+    - expression: "!has(oldObject.metadata.generateName) || object.metadata.?generateName == oldObject.metadata.?generateName"
+      message: the operator cannot change a pod's generateName
     - expression: >-
         variables.owners.all(owner, owner in variables.ownersBefore || (owner.apiVersion == 'apps/v1' && owner.kind == 'Deployment'
         && owner.?controller.orValue(false) && !owner.?blockOwnerDeletion.orValue(false)

@@ -45,7 +45,15 @@ export function joinElection(
     },
     onLead: (transitions, leadershipSignal) => {
       ca.lead();
-      lead.begin({ transitions, watches, link, sources, revisions, election });
+      lead.begin({
+        transitions,
+        watches,
+        link,
+        sources,
+        revisions,
+        election,
+        webhookToken: replica.token,
+      });
       syncers = maintainWebhook(replica, ca, election, leadershipSignal);
     },
     onLost: () => {

@@ -42,6 +42,7 @@ import { createAutoscalerWait } from './webhook/await-autoscaler.ts';
 import { createDeferrals } from './webhook/defer-pods.ts';
 import { endBounds } from './webhook/end-bounds.ts';
 import { createPolicyFinder } from './webhook/find-policies.ts';
+import { createFixNotice } from './webhook/fixed-edits.ts';
 import { createHolding } from './webhook/hold-workloads.ts';
 import { CA, followSecret, servingIn, TOKEN } from './webhook/keys.ts';
 import { createPinning } from './webhook/pinning.ts';
@@ -248,6 +249,7 @@ function createReviewer(
       list: (policyNamespace) => listPolicies(kube, policyNamespace, LIST_TIMEOUT_MS, classes.get),
       clock,
     }),
+    noticeFixes: createFixNotice({ kube, token: () => access()?.token ?? null, now: Date.now }),
     pin: createPinning({ askSlot, newSlot: randomUUID }),
     askFailing,
     beginDeferral: createDeferrals({ known: knownPolicies, askDefer, clock }),

@@ -189,7 +189,10 @@ function buildRevision(
   found: readonly FoundSource[],
   digestKeys: DigestKeys,
 ): RevisionContent | Problem {
-  const selected = found.map((it) => ({ ...it, files: selectFiles(it) }));
+  const selected = found.map((it) => ({
+    ...it,
+    files: selectFiles(it.object?.files ?? [], it.source.keys),
+  }));
   const size = selected.reduce((sum, { files }) => sum + sizeOfValues(files), 0);
   if (size > MAX_REVISION_BYTES)
     return new Problem(
@@ -215,8 +218,11 @@ function buildRevision(
   );
 }
 
-function selectFiles({ source: { keys }, object }: FoundSource): readonly SourceFile[] {
-  const files = object?.files ?? [];
+/** With null for `keys`, a source has all files of its object. */
+export function selectFiles(
+  files: readonly SourceFile[],
+  keys: Source['keys'],
+): readonly SourceFile[] {
   if (keys === null) return files;
   const wanted = new Set(keys);
   return files.filter(({ key }) => wanted.has(key));

@@ -1,6 +1,6 @@
 /**
  * A chart puts a checksum of its config into the pod template, such as `checksum/config`. The
- * webhook cannot read the sources, but a new checksum shows that a refused edit has been replaced.
+ * webhook cannot read a Secret, but a new checksum shows that a refused edit has been replaced.
  */
 
 import type { Memory } from '../../crds/memory.ts';

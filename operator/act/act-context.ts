@@ -18,6 +18,8 @@ export type ActContext = ReportContext & {
   /** The connections to the sidecars. */
   readonly link: Pick<Link, 'assign' | 'withdraw' | 'check' | 'handleFault' | 'tellSeen'>;
   readonly metrics: Metrics;
+  /** A secret that only the operator and the webhook know. */
+  readonly webhookToken: string;
   readonly fleets: Pick<Fleets, 'sayUnreadEntry'>;
   /** Null if tracing is off. */
   readonly traces: Pick<Traces, 'add'> | null;

@@ -18,7 +18,6 @@ import { earliest } from '../../lib/model/words.ts';
 import { findFleetMistake } from '../../lib/policy/fleet-membership.ts';
 import { buildStatus, type StatusFacts } from '../../lib/policy/policy-status.ts';
 import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
-import { listRefusedChecksums } from '../../lib/workloads/checksums.ts';
 import { joinBounds } from '../../lib/workloads/namespace-limits.ts';
 import { isOtherOwner } from '../../lib/workloads/pod-owner.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
@@ -36,6 +35,7 @@ import { judgeStatus, type StatusInput, sayStartupEdit, whyAllLive } from '../pl
 import type { ActContext } from './act-context.ts';
 import { acceptsUndo } from './advised-requests.ts';
 import { findHandleFaults } from './check-handles.ts';
+import { describeRefusedEdit } from './refused-edit.ts';
 import { renewHolds } from './renew-holds.ts';
 import { collectNotes } from './rollout-notes.ts';
 
@@ -162,7 +162,8 @@ function buildMemory(
     revoked: observed.revoked,
     stableKeys: listStableKeys(observed, progress),
     templates: listKnownTemplates(observed).filter((name) => !untriedTemplates?.includes(name)),
-    refusedChecksums: progress.live === 'refused' ? findRefusedChecksums(observed, progress) : [],
+    ...(progress.live === 'refused' &&
+      describeRefusedEdit(observed, progress, context.webhookToken)),
     otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
     users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
     exemptions: exempted.exemptions.slice(0, EXEMPTIONS_MAX),
@@ -416,22 +417,11 @@ function listKnownTemplates({ templates, selected, situation }: Observed): reado
   return names.size <= TEMPLATES_MAX ? [...names].toSorted() : [];
 }
 
-function findRefusedChecksums({ templates }: Observed, { releases }: Progress): readonly string[] {
-  const byName = new Map(templates.map((it) => [it.name, it]));
-  const workloads = [...newestTemplates(templates).values()].map((newest) => {
-    const release = releases.find(
-      ({ owner, isPassed }) => owner === newest.owner?.key && !isPassed,
-    );
-    return { newest, serving: byName.get(release?.from ?? '') };
-  });
-  return listRefusedChecksums(workloads, templates);
-}
-
 function hasPinOrSidecar({ slot, managed, sidecars }: Pod): boolean {
   return slot !== undefined || managed || sidecars !== undefined;
 }
 
-/** The webhook cannot read ConfigMaps, and needs their keys for lib/inject/cron-jobs.ts. */
+/** The webhook needs the keys of the stable copies for lib/inject/cron-jobs.ts. */
 function listStableKeys({ reading, contents }: Observed, { stable }: Progress): readonly string[] {
   if (reading.kind === 'present' && reading.revision.name === stable) return [];
   const sources = contents.find(({ name }) => name === stable)?.sources ?? [];

@@ -7,6 +7,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { readConfigShape } from '../../lib/delivery/config-shape.ts';
+import { hasRefusedContent } from '../../lib/sources/refused-config-maps.ts';
+import { configMap } from '../../lib/sources/source-kinds.ts';
 import { GENERATED_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { workloadId } from '../../lib/workloads/workload-id.ts';
 import { NOW, REVERTED, r1, r2, setUp, statusEntryOf } from './testing/a-leader.ts';
@@ -151,4 +153,14 @@ test('the canary stays if the workload says that its app watches its files', asy
 test('the webhook learns which checksums are no sign of a later edit', async () => {
   const { memory } = await playRelease({});
   assert.deepEqual(memory?.refusedChecksums, ['checksuma', 'checksumb']);
+});
+
+test('the webhook learns which content of the ConfigMap was refused', async () => {
+  const refused = (await playRelease({})).memory?.refusedConfigMaps ?? [];
+  const keying = { namespace: 'shop', token: 'token' };
+  const findRefused = ({ sources }: typeof r1) => {
+    const object = configMap.bodyOf(sources[0]?.files ?? []) as never;
+    return refused.filter((it) => hasRefusedContent(it, object, keying)).map((it) => it.object);
+  };
+  assert.deepEqual([findRefused(r2), findRefused(r1)], [['web'], []]);
 });

@@ -47,6 +47,7 @@ import {
 import type { AwaitsAutoscaler } from './await-autoscaler.ts';
 import type { BeginDeferral } from './defer-pods.ts';
 import type { FindPolicies } from './find-policies.ts';
+import type { NoticeFixes } from './fixed-edits.ts';
 import { chooseStart, hasUneditedSecret, type Pinning, type PinRequest } from './pinning.ts';
 import type { RefusalGuard } from './refused-pods.ts';
 import type { AskFailing } from './slots/ask-slot.ts';
@@ -59,6 +60,7 @@ export type ReviewOptions = {
   ) => readonly Injection[];
   readonly awaitsAutoscaler?: AwaitsAutoscaler;
   readonly policiesFor: FindPolicies;
+  readonly noticeFixes?: NoticeFixes;
   /** Pins a pod for a policy that replaces its pods. */
   readonly pin: (request: PinRequest) => Promise<Pinning>;
   readonly askFailing?: AskFailing;
@@ -195,10 +197,11 @@ async function reviewPod(
   timing: ReviewTiming,
   options: ReviewOptions,
 ): Promise<ReviewOutcome> {
-  const { inject, policiesFor } = options;
+  const { inject, policiesFor, noticeFixes } = options;
   const newPod = review.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
-  const policies = await policiesFor(review.namespace, newPod, timing.isHurried);
+  const found = await policiesFor(review.namespace, newPod, timing.isHurried);
+  const policies = (await noticeFixes?.(found, newPod, timing.timeLeftMs())) ?? found;
   const cronJobPod = pinCronJobPod(newPod, policies, Date.now());
   if (cronJobPod !== null) return answerCronJob(review, cronJobPod);
 

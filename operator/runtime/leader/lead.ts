@@ -23,7 +23,7 @@ type LeadOptions = Omit<LeadershipOptions, keyof BeginOptions> & {
 
 type BeginOptions = Pick<
   LeadershipOptions,
-  'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election'
+  'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election' | 'webhookToken'
 >;
 
 /** The pause before another try to set the label. */

@@ -25,7 +25,15 @@ import { createWebhookHealth } from './webhook-health.ts';
 
 export type LeadershipOptions = Pick<
   Context,
-  'kube' | 'namespace' | 'rights' | 'metrics' | 'log' | 'publishCa' | 'traces' | 'revisions'
+  | 'kube'
+  | 'namespace'
+  | 'rights'
+  | 'metrics'
+  | 'log'
+  | 'publishCa'
+  | 'traces'
+  | 'revisions'
+  | 'webhookToken'
 > & {
   readonly messages: Messages;
   readonly egress: EgressLists;

@@ -112,6 +112,7 @@ export function setUp(
     limitRanges: { list: () => [] },
     autoscalers: { list: () => [] },
     copyLabels: [],
+    webhookToken: 'token',
     backupLabelsOf: () => null,
     templatesOf: () => [],
     slots: { offer() {}, limit() {}, hold() {} },

@@ -144,6 +144,7 @@ export function contextOf(
       ...createRevisions(kube, () => DIGEST_KEY, versionOf, context.wall),
       ...createStables(kube, () => DIGEST_KEY, versionOf),
     },
+    webhookToken: 'token',
     cache: createLeaderCache(context.wall),
     receiversFor: () => [],
     traces: { add() {} },

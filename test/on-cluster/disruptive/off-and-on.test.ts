@@ -76,6 +76,10 @@ async function createApp(
     await release('green', '2');
     await hasReason('Baking');
   };
+  const restart = async () => {
+    await shop.run('rollout', 'restart', `${kind}/web`);
+    await shop.run('rollout', 'status', `${kind}/web`, '--timeout=180s');
+  };
   return {
     ...shop,
     namespace,
@@ -83,6 +87,14 @@ async function createApp(
     hasReason,
     bakeRelease,
     files: () => Promise.all(shop.pods().map(async (pod) => (await askPod(pod)).split(' ')[1])),
+    restart,
+    refuseEdit: async () => {
+      await shop.apply(configOf('web', '2'));
+      await hasReason('Baking');
+      await reload('abort', policy, '-n', namespace);
+      await shop.wait('the rollback has ended', () => status().outcome === 'Aborted');
+      await shop.answers('blue 1', 'blue 1');
+    },
     refuseRelease: async () => {
       await bakeRelease();
       await reload('abort', policy, '-n', namespace);
@@ -96,8 +108,7 @@ async function createApp(
       ];
       const history = await readHistory();
       await shop.apply(configOf('web', 'fix'));
-      await shop.run('rollout', 'restart', `${kind}/web`);
-      await shop.run('rollout', 'status', `${kind}/web`, '--timeout=180s');
+      await restart();
       await shop.answers(`${template} fix`, `${template} fix`);
       const started = shop.seen.size;
       return async () => {
@@ -253,5 +264,36 @@ story('without a leader, a new checksum gets its config, unless that was held', 
     await app.wait('2 is stable', () => app.status().stableRevision !== stableBefore.get(app));
     await app.run('scale', 'deployment/web', '--replicas=3');
     await app.answers('blue 2', 'blue 2', 'blue 2');
+  }
+});
+
+story('without a leader, the fix of a refused edit needs no checksum', async (stage) => {
+  const apps = await Promise.all([
+    createApp(stage, 'pinned'),
+    createApp(stage, 'stateful', { kind: 'StatefulSet' }),
+    createApp(stage, 'sidecar', { hasSidecar: true, waves: LONG_BAKE }),
+    createApp(stage, 'watching', { delivery: 'Watch' }),
+  ]);
+  await Promise.all(apps.map((app) => app.refuseEdit()));
+  await scale('fleet-reload', 0);
+  await Promise.all(
+    apps.map(async (app) => {
+      // An annotation changes the object, and not its content.
+      await app.run('annotate', 'configmap/web', 'note=still-bad');
+      await app.restart();
+      await app.answers('blue 1', 'blue 1');
+      await app.apply(configOf('web', 'fix'));
+      await app.restart();
+      await app.answers('blue fix', 'blue fix');
+    }),
+  );
+
+  await scale('fleet-reload', 2);
+  for (const app of apps) {
+    await app.wait(`the fix is stable or on trial in ${app.namespace}`, () => {
+      const { sourceRevision, stableRevision, candidateRevision } = app.status();
+      return sourceRevision === (candidateRevision ?? stableRevision);
+    });
+    await app.answers('blue fix', 'blue fix');
   }
 });
