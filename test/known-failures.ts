@@ -33,11 +33,8 @@ export const TWIN: readonly KnownFailure[] = [];
 
 /** Seeds and stories of `test/node-only/simulation`. */
 export const SIMULATIONS: readonly KnownFailure[] = [
-  {
-    name: 'releases with actions, seed 635397405',
-    breaks: ['a revision that every pod refuses reaches only one pod (I1)'],
-    fault: 'A failing pod gets bad config, which other pods of its StatefulSet still have.',
-  },
+  // No planner passes here. The successor has a new spec, which never gets older content. The first
+  // canary cannot go back meanwhile, because the successor uses up maxUnavailable.
   {
     name: 'releases with actions, seed 635397438',
     breaks: ['no pod gets the candidate beyond the open wave (I1)'],

@@ -30,6 +30,8 @@ import { findOpenWave, waveSize } from './waves.ts';
 
 /** The lowest group goes first. */
 const GROUPS = {
+  /** The pod fails, and has the edit already. Another failing pod would be a second one with it. */
+  failingWithEdit: -1,
   /** Changing a failing pod costs no availability, and may cure it. */
   failing: 0,
   /**
@@ -185,13 +187,20 @@ export function keepsOrder(view: View, next: Snapshot): boolean {
 
 function groupOf(snapshot: Snapshot, pod: TargetPod, fresh: readonly TargetPod[]): number {
   if (pod.pin?.blocked != null) return GROUPS.blocked;
-  if (goesFirst(snapshot, pod)) return GROUPS.failing;
+  if (goesFirst(snapshot, pod))
+    return canRetryEdit(snapshot, pod) ? GROUPS.failingWithEdit : GROUPS.failing;
   const revision = countedRevision(pod);
   // The pod lacks the candidate's template or pin, and has left stable already.
   if (pod.isBehind && revision !== snapshot.stable)
     return revision === snapshot.candidate ? GROUPS.lacksTemplate : GROUPS.offStable;
   if (isLate(pod, snapshot.rollout) || fresh.includes(pod)) return GROUPS.late;
   return isOnSuperseded(pod, snapshot) ? GROUPS.offStable : GROUPS.usual;
+}
+
+/** An ordered StatefulSet would not create the pod again while a lower one fails. */
+function canRetryEdit({ owners, stable, candidate }: Snapshot, pod: TargetPod): boolean {
+  if (candidate === stable || pod.running?.revision !== candidate) return false;
+  return owners.find(({ name }) => name === pod.owner)?.isOrdered !== true;
 }
 
 /**
