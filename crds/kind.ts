@@ -117,6 +117,8 @@ export const COPIER = 'fleet-reload-external';
  */
 export const COPIED_VERSION = 'fleetreload.dev/version';
 export const CHANGED_BY = 'fleetreload.dev/changed-by';
+/** An annotation that names the ExternalConfig, because a restore drops the owner reference. */
+export const COPIED_FOR = 'fleetreload.dev/copied-for';
 
 /** The maximum length of the message of a policy, a rollout or a condition, in characters. */
 export const MESSAGE_MAX = 512;

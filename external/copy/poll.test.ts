@@ -48,7 +48,11 @@ test('a file becomes a ConfigMap that the ExternalConfig owns, with its version 
         controller: true,
       },
     ],
-    annotations: { 'fleetreload.dev/version': 'v1', 'fleetreload.dev/changed-by': 'alice' },
+    annotations: {
+      'fleetreload.dev/copied-for': 'app',
+      'fleetreload.dev/version': 'v1',
+      'fleetreload.dev/changed-by': 'alice',
+    },
   });
   assert.equal(server.asked[0]?.url, '/shop/app.json?raw=1');
 });
@@ -204,6 +208,30 @@ test('an existing ConfigMap is never taken over, and the server is not contacted
   assert.deepEqual(shop.read('configmaps', 'app')?.data, { a: 'theirs' });
   assert.equal(server.asked.length, 0);
 });
+
+for (const [copiedFor, ownerReferences, text, expected, what] of [
+  ['app', [], 'new', 'copied', 'its restored copy'],
+  ['app', [], 'old', 'copied', 'its restored copy, although the content is the same'],
+  ['other', [], 'new', 'refused', 'no restored copy of another ExternalConfig'],
+  ['app', [{ uid: 'x', controller: true }], 'new', 'refused', 'no copy with another controller'],
+] as const)
+  test(`an ExternalConfig takes back ${what}`, async (t) => {
+    const shop = aShop();
+    const server = await aSource(t);
+    server.answers(serveFile(text));
+    const annotations = { 'fleetreload.dev/copied-for': copiedFor };
+    const metadata = { name: 'app', annotations, ownerReferences };
+    shop.put('configmaps', 'app', { metadata, data: { a: 'old' } });
+    const config = aConfig({ http: { address: server.address, file: 'a' } });
+    const { kind } = await aPoller(shop.kube)(config);
+    const target = shop.read('configmaps', 'app');
+    const isOwned = JSON.stringify(target?.metadata).includes('uid-app');
+    const isTaken = expected === 'copied';
+    assert.deepEqual(
+      [kind, isOwned, target?.data],
+      [expected, isTaken, { a: isTaken ? text : 'old' }],
+    );
+  });
 
 type Trouble = (
   request: http.IncomingMessage,

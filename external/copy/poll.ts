@@ -22,7 +22,7 @@ import {
 } from '../client/read-server.ts';
 import { type Content, type Refused, refused, refuseIfTooLarge } from '../presets/preset.ts';
 import { openServer } from '../presets/table.ts';
-import { type Target, targetOf, toStoredData, writeTarget } from './write-target.ts';
+import { isTargetOf, type Target, targetOf, toStoredData, writeTarget } from './write-target.ts';
 
 export type PollDependencies = ReadDependencies & {
   readonly kube: Pick<Kube, 'get' | 'list' | 'create' | 'replace'>;
@@ -216,11 +216,12 @@ async function readTargetVersion(
   kube: PollDependencies['kube'],
 ) {
   const target = await kube.get<Pick<Target, 'metadata'>>(path, { metadataOnly: true });
-  const isOwned =
-    target?.metadata.ownerReferences?.some(
-      ({ uid, controller }) => uid === config.metadata.uid && controller,
-    ) ?? false;
-  return target && { resourceVersion: target.metadata.resourceVersion, isOwned };
+  return (
+    target && {
+      resourceVersion: target.metadata.resourceVersion,
+      isOwned: isTargetOf(config, target),
+    }
+  );
 }
 
 /** Without `since`, the next poll reads the whole content. */

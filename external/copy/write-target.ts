@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { V1ConfigMap } from '@kubernetes/client-node';
 import type { ExternalConfig } from '../../crds/external-config.ts';
-import { API_VERSION, CHANGED_BY, COPIED_VERSION, COPIER } from '../../crds/kind.ts';
+import { API_VERSION, CHANGED_BY, COPIED_FOR, COPIED_VERSION, COPIER } from '../../crds/kind.ts';
 import type { ApiFields } from '../../lib/kube/api-types.ts';
 import { type Kube, type KubeObject, pathOf } from '../../lib/kube/client.ts';
 import type { Content } from '../presets/preset.ts';
@@ -22,9 +22,17 @@ export function targetOf({ metadata: { namespace }, spec: { to } }: ExternalConf
   return { isSecret, kind, name, label: `${kind} ${name}`, collectionPath, path };
 }
 
+/** Whether the ExternalConfig has created the object, even if both were restored from a backup. */
+export function isTargetOf({ metadata }: ExternalConfig, target: KubeObject): boolean {
+  const { ownerReferences = [], annotations } = target.metadata;
+  const controller = ownerReferences.find((it) => it.controller);
+  if (controller !== undefined) return controller.uid === metadata.uid;
+  return annotations?.[COPIED_FOR] === metadata.name;
+}
+
 /**
- * Creates the object, or replaces all its content. Returns its resourceVersion, and whether
- * anything was written.
+ * Creates the object, or replaces all its content. Returns its resourceVersion, and whether the
+ * content was written.
  */
 export async function writeTarget(
   kube: Pick<Kube, 'create' | 'replace'>,
@@ -35,7 +43,10 @@ export async function writeTarget(
   const { kind, name, collectionPath, path } = targetOf(config);
   const stored = toStoredData(config, data);
   const hasOnlyText = existing !== null && existing.binaryData === undefined;
-  if (hasOnlyText && isDeepStrictEqual(existing.data ?? {}, { ...stored }))
+  const isSame = hasOnlyText && isDeepStrictEqual(existing.data ?? {}, { ...stored });
+  const owners = existing?.metadata.ownerReferences ?? [];
+  const hasController = owners.some((it) => it.controller);
+  if (isSame && hasController)
     return { resourceVersion: existing.metadata.resourceVersion, isWritten: false };
 
   const {
@@ -51,9 +62,11 @@ export async function writeTarget(
     controller: true,
   };
   const metadata = {
-    ...(existing?.metadata ?? { name, ownerReferences: [owner] }),
+    ...(existing?.metadata ?? { name }),
+    ownerReferences: hasController ? owners : [...owners, owner],
     annotations: {
       ...annotations,
+      [COPIED_FOR]: config.metadata.name,
       ...(version !== null && { [COPIED_VERSION]: version }),
       ...(changedBy !== null && { [CHANGED_BY]: changedBy }),
     },
@@ -65,7 +78,7 @@ export async function writeTarget(
     existing === null
       ? await kube.create<Target>(collectionPath, object, options)
       : await kube.replace<Target>(path, object, options);
-  return { resourceVersion: written.metadata.resourceVersion, isWritten: true };
+  return { resourceVersion: written.metadata.resourceVersion, isWritten: !isSame };
 }
 
 /** The data as the API server has it. A Secret's values are in Base64. */

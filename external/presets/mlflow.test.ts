@@ -32,6 +32,7 @@ test('the alias of a model becomes the model.json that handle.model reads', asyn
     uri: 's3://models/fraud/3',
   });
   assert.deepEqual(configMap?.metadata.annotations, {
+    'fleetreload.dev/copied-for': 'app',
     'fleetreload.dev/version': '3',
     'fleetreload.dev/changed-by': 'alice',
   });

@@ -103,6 +103,10 @@ const INTERNAL: Entries = {
     'Marks an empty object that reserves the name while the source does not exist.',
   ],
   bound: ['label of a ReplicaSet', 'Has a floor or cap on its size, which the webhook enforces.'],
+  'copied-for': [
+    "annotation of an ExternalConfig's target",
+    'Names the ExternalConfig, which takes the object back after a restore from a backup.',
+  ],
   'digest-key': ['annotation of a copy', 'Has the fingerprint of the key of its digest.'],
   leader: ["label of the operator's pod", 'Lets a Service select the leader.'],
   'live-secret': [

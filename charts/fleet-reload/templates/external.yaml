@@ -245,10 +245,15 @@ spec:
       expression: "oldObject == null ? {} : oldObject.metadata.?labels.orValue({})"
     - name: annotationsBefore
       expression: "oldObject == null ? {} : oldObject.metadata.?annotations.orValue({})"
+    # A restore from a backup drops the owner, and keeps this annotation.
+    - name: isRestored
+      expression: >-
+        'fleetreload.dev/copied-for' in variables.annotationsBefore
+        && !oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false))
   validations:
     {{- include "fleet-reload.onlyWithLabel" . }}
     - expression: >-
-        [object, oldObject].all(it, it == null || it.metadata.?ownerReferences.orValue([]).exists(owner,
+        (variables.isRestored ? [object] : [object, oldObject]).all(it, it == null || it.metadata.?ownerReferences.orValue([]).exists(owner,
         owner.kind == 'ExternalConfig' && owner.apiVersion.startsWith('fleetreload.dev/') && owner.?controller.orValue(false)))
       message: this account can only write ConfigMaps and Secrets that belong to an ExternalConfig
     # Kubernetes populates a service-account-token Secret with a token for whichever account the Secret names.
@@ -258,7 +263,7 @@ spec:
     {{- $keys := include "fleet-reload.copyLabelKeys" . | fromJsonArray }}
     - expression: >-
         object.metadata.?labels.orValue({}).all(key, {{ with $keys }}key in {{ toJson . }} || {{ end }}variables.labelsBefore[?key] == object.metadata.labels[?key])
-        && object.metadata.?annotations.orValue({}).all(key, key in {{ concat (list "fleetreload.dev/version" "fleetreload.dev/changed-by") $keys | toJson }}
+        && object.metadata.?annotations.orValue({}).all(key, key in {{ concat (list "fleetreload.dev/version" "fleetreload.dev/changed-by" "fleetreload.dev/copied-for") $keys | toJson }}
         || variables.annotationsBefore[?key] == object.metadata.annotations[?key])
       message: this account can only set its own annotations, and the labels and annotations listed in the copyLabels Helm value
 ---

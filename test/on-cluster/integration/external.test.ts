@@ -99,6 +99,15 @@ test('a file is copied into a ConfigMap and a Secret, kept while the server is a
     'app.yaml': Buffer.from('limit: 5').toString('base64'),
   });
 
+  // A restore from a backup drops the owner. The ConfigMap is collected below, so it got it back.
+  const restored = { metadata: { ownerReferences: null }, data: { 'app.yaml': 'limit: 1' } };
+  await admin.patch(at('configmaps', 'app'), restored, 'merge');
+  await until(
+    'the restored ConfigMap is up to date',
+    async () =>
+      (await admin.get<Stored>(at('configmaps', 'app')))?.data?.['app.yaml'] === 'limit: 5',
+  );
+
   server.answers((_, to) => to.writeHead(404).end());
   await until('the status says so', async () => (await readyReason('app')) === 'NotFound');
   assert.deepEqual((await admin.get<Stored>(at('configmaps', 'app')))?.data, {
