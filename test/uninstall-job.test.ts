@@ -15,6 +15,7 @@ const DETACHED = {
   generateName: 'web-1-',
   labels: { 'pod-template-hash': 'detached-1' },
 };
+const RESTORED = { ...DETACHED, name: 'web-1-b', generateName: undefined };
 
 test("the Job reads a tenant's large policies in small pages, and gives a detached pod back", async (t) => {
   const patches = new Map<string, string>();
@@ -23,7 +24,7 @@ test("the Job reads a tenant's large policies in small pages, and gives a detach
     '/apis/fleetreload.dev/v1alpha1/reloadpolicies': Array.from({ length: POLICIES }, (_, i) => ({
       metadata: { namespace: 'shop', name: `p${i}`, annotations: ANNOTATIONS },
     })),
-    '/api/v1/pods': [{ metadata: DETACHED }],
+    '/api/v1/pods': [{ metadata: DETACHED }, { metadata: RESTORED }],
     '/apis/apps/v1/namespaces/shop/replicasets': [
       { metadata: { name: 'web-1' }, spec: { replicas: 1 }, status: {} },
     ],
@@ -65,7 +66,8 @@ test("the Job reads a tenant's large policies in small pages, and gives a detach
 
   assert.ok(mostBytesRead <= 4 << 20, `a page had ${mostBytesRead} bytes`);
   assert.equal([...patches.keys()].filter((path) => path.endsWith('/status')).length, POLICIES);
-  assert.deepEqual(JSON.parse(patches.get('/api/v1/namespaces/shop/pods/web-1-a') ?? ''), {
-    metadata: { uid: 'a', labels: { 'pod-template-hash': '1' }, ownerReferences: [] },
-  });
+  for (const { name } of [DETACHED, RESTORED])
+    assert.deepEqual(JSON.parse(patches.get(`/api/v1/namespaces/shop/pods/${name}`) ?? ''), {
+      metadata: { uid: 'a', labels: { 'pod-template-hash': '1' }, ownerReferences: [] },
+    });
 });

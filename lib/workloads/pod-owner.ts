@@ -35,9 +35,6 @@ export type Controller = {
   readonly name: string;
 };
 
-/** The API server adds this many characters to a generateName. */
-const RANDOM_SUFFIX_LENGTH = 5;
-
 const NO_OWNER: PodOwner = { owner: null, templateHash: null };
 
 /** Returns the pod's workload, and the hash of the template that the pod was created from. */
@@ -46,21 +43,21 @@ export function ownerOf(metadata: Metadata = {}): PodOwner {
 }
 
 /**
- * A detached pod has left its ReplicaSet, but its generateName is still `<deployment>-<hash>-`. A
- * restore from a backup drops that field, and keeps the name. Null for other pods.
+ * A detached pod has left its ReplicaSet, but its generateName is still `<deployment>-<hash>-`. If
+ * a restore from a backup has dropped that field, the owner is unknown. Null for other pods.
  */
 function ownerOfDetachedPod({
   labels = {},
   ownerReferences = [],
-  name = '',
-  generateName = name.slice(0, -RANDOM_SUFFIX_LENGTH),
+  generateName,
 }: Metadata): PodOwner | null {
   const label = labels[TEMPLATE_HASH];
   if (!label?.startsWith(DETACHED_PREFIX)) return null;
   const templateHash = label.slice(DETACHED_PREFIX.length);
-  const owner = deploymentBefore(`-${templateHash}-`, generateName);
-  if (owner === null) return null;
+  const owner = deploymentBefore(`-${templateHash}-`, generateName ?? '');
   const isOrphan = controllerIn(ownerReferences) === undefined;
+  const isRestored = generateName === undefined && isOrphan;
+  if (owner === null && !isRestored) return null;
   const hasOtherOwners = isOrphan && ownerReferences.length > 0;
   return {
     owner,
@@ -69,11 +66,6 @@ function ownerOfDetachedPod({
     ...(isOrphan && { isOrphan }),
     ...(hasOtherOwners && { hasOtherOwners }),
   };
-}
-
-/** The generateName by which a detached pod names its Deployment. A restored pod lacks it. */
-export function generateNameOf({ owner, templateHash }: PodOwner): string | undefined {
-  return owner === null ? undefined : `${owner.name}-${templateHash}-`;
 }
 
 function ownerByController({ labels = {}, ownerReferences = [] }: Metadata): PodOwner {

@@ -10,6 +10,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
+import { ownerOf } from '../../lib/workloads/pod-owner.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import { workloadId } from '../../lib/workloads/workload-id.ts';
 import type { Workload } from '../../lib/workloads/workloads.ts';
@@ -59,6 +60,14 @@ for (const [policies, isSuccessorReady, expectedWrites, why] of [
     await pass(10_000);
     assert.deepEqual(writes, expectedWrites);
   });
+
+test('a detached pod that was restored without its generateName is reattached', async () => {
+  const { state, writes, pass } = setUp();
+  state.policies = [restartPolicy];
+  state.old = { ...state.old, ...ownerOf({ name: 'old', labels: state.old.labels }) };
+  await pass(10_000);
+  assert.deepEqual(writes, [REATTACHED.replace('{"$patch":"delete","uid":"d"}', '')]);
+});
 
 test('a detached pod is reattached after its policy is deleted, without any pod event', async () => {
   const { state, writes, pass } = setUp();
@@ -154,7 +163,6 @@ test('the Deployment becomes the controller of a detached pod only after the Rep
   const patch = [
     { op: 'test', path: '/metadata/uid', value: 'old' },
     { op: 'test', path: '/metadata/labels/pod-template-hash', value: 'detached-5d9c7b' },
-    { op: 'add', path: '/metadata/generateName', value: 'web-5d9c7b-' },
     { op: 'test', path: '/metadata/ownerReferences', value: null },
     { op: 'add', path: '/metadata/ownerReferences', value: [] },
     { op: 'add', path: '/metadata/ownerReferences/-', value: deployment },

@@ -10,7 +10,6 @@ import { findByName, type Kube, PODS, pathIn, pathOf } from '../../lib/kube/clie
 import { createQueue, SLOW_TURNS, type Time } from '../../lib/kube/queue.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
 import { DETACHED_PREFIX, TEMPLATE_HASH } from '../../lib/workloads/pod-marks.ts';
-import { generateNameOf } from '../../lib/workloads/pod-owner.ts';
 import { isAvailable, type Pod } from '../../lib/workloads/pods.ts';
 import { selects } from '../../lib/workloads/selector.ts';
 import { isAlive, isTargetPod } from '../observe/pods/selected-pods.ts';
@@ -42,7 +41,6 @@ export async function adopt(
       path: `/metadata/labels/${TEMPLATE_HASH}`,
       value: `${DETACHED_PREFIX}${templateHash}`,
     },
-    { op: 'add', path: '/metadata/generateName', value: generateNameOf({ owner, templateHash }) },
     ...(hasOtherOwners ? [] : createList),
     { op: 'add', path: `${path}/-`, value: asController(owner, ownerUid) },
   ];
@@ -123,10 +121,9 @@ function isActiveDetached(pod: Pod): boolean {
 
 /** Whether a policy's reconcile will delete or reattach this detached pod. */
 function isReplacedByPolicy(pod: Pod, context: ActContext): boolean {
-  if (context.isOff(pod.namespace)) return false;
+  if (pod.owner === null || context.isOff(pod.namespace)) return false;
   // No rollout needs a pod at zero replicas, so the pod does not wait for one.
-  if (pod.owner !== null && context.workloadOf(pod.namespace, pod.owner)?.wanted === 0)
-    return false;
+  if (context.workloadOf(pod.namespace, pod.owner)?.wanted === 0) return false;
   const entries = context.policies.list(pod.namespace);
   const readable = policiesIn(
     entries.filter((it) => it.kind === 'policy' && it.stateFault === undefined),
@@ -154,7 +151,8 @@ async function nextAction(
   { namespace, owner, templateHash }: Pod,
   { kube, pods, workloadOf, now }: ActContext,
 ) {
-  if (owner === null) return 'wait';
+  // The pod was restored from a backup. Its ReplicaSet knows it by its label.
+  if (owner === null) return 'give back';
   const workload = workloadOf(namespace, owner);
   if (workload === undefined) {
     // The cache also lacks the Deployment if we may not list Deployments, so ask the API server.

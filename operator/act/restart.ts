@@ -20,7 +20,6 @@ import type { CallOptions } from '../../lib/kube/transport.ts';
 import type { Millis, Plan, Restarts } from '../../lib/model/situation.ts';
 import { messageForUser } from '../../lib/workloads/jobs.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/workloads/pod-marks.ts';
-import { generateNameOf } from '../../lib/workloads/pod-owner.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import { matches } from '../../lib/workloads/selector.ts';
 import { ownsPodsDirectly } from '../../lib/workloads/workload-id.ts';
@@ -218,7 +217,8 @@ export async function detachPod(
   const labels = { [TEMPLATE_HASH]: `${DETACHED_PREFIX}${templateHash}` };
   const metadata = {
     uid,
-    generateName: generateNameOf({ owner, templateHash }),
+    // A detached pod names its Deployment by this field. A restore from a backup drops it.
+    ...(owner && { generateName: `${owner.name}-${templateHash}-` }),
     labels,
     ...(controller && { ownerReferences: [...dropOwners(controllerUid), controller] }),
     ...(!hasUsersSafeToEvict && { annotations: { [SAFE_TO_EVICT]: 'true' } }),

@@ -139,8 +139,11 @@ async function returnPods(pods) {
 }
 
 /** A ReplicaSet that wants no pods deletes the pod at once, so its successors must serve first. */
-function isSafeToReturn({ generateName }, sets) {
-  const own = sets.find(({ name }) => `${name}-` === generateName);
+function isSafeToReturn({ generateName, hash }, sets) {
+  // A restore from a backup drops generateName.
+  const own = sets.find(({ name }) =>
+    generateName ? `${name}-` === generateName : name.endsWith(`-${hash}`),
+  );
   if (own === undefined) return false;
   if (own.size > 0) return true;
   const siblings = sets.filter(({ deployment }) => deployment === own.deployment);

@@ -62,31 +62,26 @@ for (const adoption of ['at-once', 'later', 'never'] as const)
       assert.equal(annotations[SAFE_TO_EVICT], isMarked ? 'true' : undefined);
     });
 
-for (const [name, when] of [
-  [`web-${'long'.repeat(20)}`, 'before'],
-  ['web-short', 'after'],
-] as const)
-  test(`a pod that a restore has left without generateName ${when} it was detached keeps its Deployment`, async () => {
-    const { uid } = await createDeployment(name, {}, when);
-    const find = () => pods.list().find(({ metadata }) => metadata.labels?.['app'] === when);
-    await until('the pod is there', () => find() !== undefined, 60_000);
-    const path = `${CORE}/pods/${find()?.metadata.name}`;
-    const read = async () => stripPod((await kube.get<RawPod>(path)) ?? assert.fail());
-    const dropField = () => kube.patch(path, { metadata: { generateName: null } }, 'merge');
+test('a pod that a restore has left without generateName keeps its Deployment', async () => {
+  // The API server cuts such a name in the name of a pod.
+  const name = `web-${'long'.repeat(14)}`;
+  const { uid } = await createDeployment(name, {});
+  const find = () => pods.list().find(({ metadata }) => metadata.labels?.['app'] === name);
+  await until('the pod is there', () => find() !== undefined, 60_000);
+  const path = `${CORE}/pods/${find()?.metadata.name}`;
+  const read = async () => stripPod((await kube.get<RawPod>(path)) ?? assert.fail());
+  await kube.patch(path, { metadata: { generateName: null } }, 'merge');
 
-    if (when === 'before') await dropField();
-    await detachPod(await read(), operator);
-    if (when === 'after') await dropField();
-    await until('the ReplicaSet has let go', async () => !(await read()).controllerUid, 60_000);
-    assert.equal((await read()).owner?.name, name);
-    await adopt(await read(), uid, operator);
-    const { generateName } = (await kube.get<RawPod>(path))?.metadata ?? assert.fail();
-    assert.equal(generateName, `${name}-${(await read()).templateHash}-`);
-  });
+  await detachPod(await read(), operator);
+  await until('the ReplicaSet has let go', async () => !(await read()).controllerUid, 60_000);
+  await adopt(await read(), uid, operator);
+  const { owner, isDetached, controllerUid } = await read();
+  assert.deepEqual([owner?.name, isDetached, controllerUid], [name, true, uid]);
+});
 
 /** Its pod is never scheduled. */
-async function createDeployment(name: string, annotations: object, app = name) {
-  const labels = { app };
+async function createDeployment(name: string, annotations: object) {
+  const labels = { app: name };
   const template = {
     metadata: { labels, annotations },
     spec: { schedulerName: 'nobody', containers: [{ name: 'app', image: 'app' }] },
