@@ -249,7 +249,7 @@ function createReviewer(
       list: (policyNamespace) => listPolicies(kube, policyNamespace, LIST_TIMEOUT_MS, classes.get),
       clock,
     }),
-    noticeFixes: createFixNotice({ kube, token: () => access()?.token ?? null, now: Date.now }),
+    noticeFixes: createFixNotice({ kube, token: () => access()?.token ?? null, clock }),
     pin: createPinning({ askSlot, newSlot: randomUUID }),
     askFailing,
     beginDeferral: createDeferrals({ known: knownPolicies, askDefer, clock }),

@@ -113,7 +113,7 @@ export function pinPod(pod: PodManifest, options: PinOptions): PodManifest | nul
     // soon as it is created.
     const isRequiredButAbsent = source.digest == null && !optional.has(`${kind}/${name}`);
     if (isRequiredButAbsent) return null;
-    // A Secret that gets a new name with each edit has no later value to go back to.
+    // With kustomize's hash, no Secret has the short name, so a restored pod keeps this pin.
     if (kind === 'Secret' && objectFor(aliasesBySource, source) === source.name)
       pinnedSecrets.add(source.name);
     return pinnedName(source.name, source.digest);

@@ -48,7 +48,7 @@ export function withoutRestoredPins(
   const annotations = pod.metadata?.annotations;
   const secrets = annotations?.[PINNED_SECRETS_ANNOTATION]?.split(',', SOURCES_MAX);
   if (secrets === undefined) return pod;
-  const kept = new Set(policies.flatMap(listShieldingPins));
+  const kept = new Set(policies.flatMap(listPinsToKeep));
   const renamed = withRenamedSources(pod, (kind, object) =>
     kind === 'Secret' && !kept.has(object)
       ? (secrets.find((name) => isPinOf(name, object)) ?? null)
@@ -60,7 +60,7 @@ export function withoutRestoredPins(
 }
 
 /** The stable copies of the Secrets whose edit was refused, is held or is still being tried. */
-function listShieldingPins({ status }: ReloadPolicy): readonly string[] {
+function listPinsToKeep({ status }: ReloadPolicy): readonly string[] {
   const { uneditedSecrets = [], revoked = [] } = status?.memory ?? {};
   return (stableIn(status)?.sources ?? [])
     .filter((it) => it.kind === 'Secret' && !uneditedSecrets.includes(it.name))

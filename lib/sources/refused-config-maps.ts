@@ -11,6 +11,7 @@ import {
   deriveDigestKeys,
   digestOf,
   findSource,
+  keyPrint,
   type SourceContent,
   type SourceFile,
 } from './content.ts';
@@ -27,41 +28,50 @@ type Keying = { readonly namespace: string; readonly token: string };
 type RefusedEdit = {
   readonly sources: readonly Source[];
   readonly names: Names;
-  readonly stable: readonly SourceContent[];
+  /** Undefined if the copies of stable cannot be loaded. */
+  readonly stable: readonly SourceContent[] | undefined;
   readonly live: readonly SourceContent[];
   /** Sources that change all the time, such as `ConfigMap leader`. */
   readonly restless: readonly string[];
 };
 
-/** The ConfigMaps that differ from stable. A change that a machine makes is no sign of a fix. */
+/**
+ * The ConfigMaps that differ from stable. The list is empty if their fix would take another edit
+ * along, whose state the webhook cannot see. Without a leader, pods read renewed sources anyway.
+ */
 export function listRefusedConfigMaps(
   { sources, names, stable, live, restless }: RefusedEdit,
   keying: Keying,
 ): readonly RefusedConfigMap[] {
-  return sources.flatMap((source) => {
-    const content = findSource(live, source);
-    if (content?.kind !== 'ConfigMap' || containsContent(stable, content)) return [];
-    if (content.isRenewed || restless.includes(`ConfigMap ${source.name}`)) return [];
+  const edited = live.filter((it) => !containsContent(stable, it) && !it.isRenewed);
+  const isComparable = ({ kind, name }: SourceContent) =>
+    kind === 'ConfigMap' && !restless.includes(`ConfigMap ${name}`);
+  if (stable === undefined || !edited.every(isComparable)) return [];
+  return edited.map((content) => {
+    const source = findSource(sources, content);
     return {
-      source: source.name,
-      object: objectFor(names, source),
-      ...(source.keys !== null && { keys: source.keys }),
+      source: content.name,
+      object: objectFor(names, source ?? content),
+      ...(source?.keys && { keys: source.keys }),
       digest: digestFiles(content.digest === null ? null : content.files, keying),
     };
   });
 }
 
-/** `object` is null if it does not exist. */
-export function hasRefusedContent(
+/** A missing object has not changed: tools delete an object to create it again. */
+export function hasChanged(
   { keys, digest }: RefusedConfigMap,
   object: SourceData | null,
   keying: Keying,
 ): boolean {
-  const files = object && selectFiles(configMap.filesOf(object), keys ?? null);
-  return digestFiles(files, keying) === digest;
+  const hasSameKey = digest.startsWith(digestFiles(null, keying));
+  if (object === null || !hasSameKey) return false;
+  return digestFiles(selectFiles(configMap.filesOf(object), keys ?? null), keying) !== digest;
 }
 
+/** A fingerprint of the key, followed by the digest if the ConfigMap exists. */
 function digestFiles(files: readonly SourceFile[] | null, { namespace, token }: Keying): string {
-  if (files === null) return 'absent';
-  return digestOf(files, deriveDigestKeys(Buffer.from(token))(namespace, 'ConfigMap'));
+  const keys = deriveDigestKeys(Buffer.from(token));
+  const digest = files === null ? '' : digestOf(files, keys(namespace, 'ConfigMap'));
+  return keyPrint(keys, namespace) + digest;
 }

@@ -36,7 +36,7 @@ function findRefusedConfigMaps(
   const edit = {
     sources: sourcesOf(policy.spec.sources),
     names,
-    stable: contents.find(({ name }) => name === progress.stable)?.sources ?? [],
+    stable: contents.find(({ name }) => name === progress.stable)?.sources,
     live: live.revision.sources,
     restless,
   };

@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { readConfigShape } from '../../lib/delivery/config-shape.ts';
-import { hasRefusedContent } from '../../lib/sources/refused-config-maps.ts';
+import { hasChanged } from '../../lib/sources/refused-config-maps.ts';
 import { configMap } from '../../lib/sources/source-kinds.ts';
 import { GENERATED_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { workloadId } from '../../lib/workloads/workload-id.ts';
@@ -160,7 +160,7 @@ test('the webhook learns which content of the ConfigMap was refused', async () =
   const keying = { namespace: 'shop', token: 'token' };
   const findRefused = ({ sources }: typeof r1) => {
     const object = configMap.bodyOf(sources[0]?.files ?? []) as never;
-    return refused.filter((it) => hasRefusedContent(it, object, keying)).map((it) => it.object);
+    return refused.filter((it) => !hasChanged(it, object, keying)).map((it) => it.object);
   };
   assert.deepEqual([findRefused(r2), findRefused(r1)], [['web'], []]);
 });

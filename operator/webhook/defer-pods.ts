@@ -13,6 +13,7 @@ import { withoutAdditions } from '../../lib/workloads/pod-additions.ts';
 import { controllerUid } from '../../lib/workloads/pod-marks.ts';
 import { configIn, type PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { selects } from '../../lib/workloads/selector.ts';
+import { awaitUntil } from './await-until.ts';
 import { awaitsFirstReconcile } from './find-policies.ts';
 import { ANSWER_MS, type AskDefer, DeferQuestion } from './slots/ask-slot.ts';
 
@@ -76,10 +77,10 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
         if (!isOperatorLate || configIn(withoutAdditions(pod)).length === 0) return false;
         if (ended.get(key)) return false;
         const answerBy = clock.now() + timeLeftMs - ANSWER_MS;
-        const deadline = await awaitUntil(readDeadline(), answerBy);
+        const deadline = await awaitUntil(readDeadline(), answerBy, clock);
         if (deadline === null || clock.now() >= deadline) return false;
         // The leader may have ended the wait since this replica of the webhook last asked.
-        if (!isFirstTry) await awaitUntil(askAgainOnce(), answerBy);
+        if (!isFirstTry) await awaitUntil(askAgainOnce(), answerBy, clock);
         return !ended.get(key);
       },
     };
@@ -98,12 +99,5 @@ export function createDeferrals({ known, askDefer, clock }: DeferralOptions): Be
   async function askAgain(key: string, question: DeferQuestion): Promise<void> {
     const answer = await askDefer(question);
     if (answer === 0) ended.set(key, true, clock.now() + DEADLINE_CACHE.ttlMs);
-  }
-
-  /** Null if the answer has not come by that time. */
-  async function awaitUntil<T>(answer: Promise<T>, until: number): Promise<T | null> {
-    const timeout = Promise.withResolvers<null>();
-    const cancel = clock.after(Math.max(0, until - clock.now()), () => timeout.resolve(null));
-    return await Promise.race([answer, timeout.promise]).finally(cancel);
   }
 }

@@ -11,6 +11,7 @@ import { sourcesOf } from '../../crds/source.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { answerIn, aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
+import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import { listRefusedConfigMaps } from '../../lib/sources/refused-config-maps.ts';
 import { configMap } from '../../lib/sources/source-kinds.ts';
@@ -21,7 +22,6 @@ import { createPinning } from './pinning.ts';
 import { createWebhook } from './webhook.ts';
 
 const STABLE = `web-${'1'.repeat(16)}`;
-const NOW = Date.now();
 const BAD = { conf: 'bad', notes: 'old' };
 const FIX = { conf: 'fix', notes: 'old' };
 
@@ -58,6 +58,7 @@ function aRefusingPolicy(options: Objects = {}): ReloadPolicy {
     memory: {
       progress: { live: 'refused' as const },
       templates: ['web-old'],
+      stableKeys: ['ConfigMap/web/conf'],
       refusedConfigMaps,
       ...memory,
     },
@@ -81,19 +82,21 @@ function aPod({ owner = 'web-new', kind = 'ReplicaSet', object = 'web' } = {}) {
 }
 
 /** `objects`: the data of each ConfigMap, or the error of its read. */
-function aWebhook(policy: ReloadPolicy, objects: Objects) {
+function aWebhook(policy: ReloadPolicy, objects: Objects, token = 'token') {
+  const clock = turnedClock();
+  clock.turn(Date.now() - clock.now());
   const reads: string[] = [];
   const get = async (path: string) => {
     const name = path.replace('/api/v1/namespaces/shop/configmaps/', '');
     reads.push(name);
     if (objects[name] instanceof Error) throw objects[name];
-    return name in objects ? { data: objects[name] } : null;
+    return name in objects ? { data: await Promise.resolve(objects[name]) } : null;
   };
   const answer = createWebhook({
     inject: (pod, policies) =>
       injectEach(pod, policies, { image: 'sidecar', pullSecrets: [], operator: 'operator:8443' }),
     policiesFor: async () => [policy],
-    noticeFixes: createFixNotice({ kube: { get } as never, token: () => 'token', now: () => NOW }),
+    noticeFixes: createFixNotice({ kube: { get } as never, token: () => token, clock }),
     pin: createPinning({ askSlot: async () => 'away', newSlot: () => 's' }),
     askFailing: async () => 'away',
     onAnswer: () => {},
@@ -104,7 +107,7 @@ function aWebhook(policy: ReloadPolicy, objects: Objects) {
     const { patch } = answerIn((await answer(aReview({ object: pod }), false, isRepeat)).body);
     return jsonPatch.applyPatch(structuredClone(pod), (patch ?? []) as never).newDocument;
   };
-  return { admit, reads };
+  return { admit, reads, clock };
 }
 
 const objectIn = (pod?: PodManifest) => pod?.spec.volumes?.[0]?.configMap?.name;
@@ -116,7 +119,7 @@ async function objectRead(policy: ReloadPolicy, objects: Objects, pod = aPod()) 
 for (const [objects, expected, what] of [
   [{ web: FIX }, 'web', 'a fix'],
   [{ web: { conf: 'good' } }, 'web', 'a revert'],
-  [{}, 'web', 'the deletion of the ConfigMap'],
+  [{}, STABLE, 'the first half of `kubectl replace --force`'],
   [{ web: BAD }, STABLE, 'no change'],
   [{ web: { notes: 'old', conf: 'bad' } }, STABLE, 'the same keys in another order'],
   [{ web: BAD, other: { a: '2' } }, STABLE, 'an edit of another source'],
@@ -148,13 +151,45 @@ test('a key that the policy does not take is no fix', async () => {
   assert.equal(await objectRead(policy, { web: FIX }), 'web');
 });
 
-for (const [edit, what] of [
-  [{ restless: ['ConfigMap web'] }, 'changes all the time'],
-  [{ live: [aContent('web', BAD, { isRenewed: true })] }, 'a machine renews'],
+const EDITED_SECRET = { kind: 'Secret', name: 'db', digest: 'new', files: [] };
+
+for (const [edit, expected, when] of [
+  [{ restless: ['ConfigMap web'] }, STABLE, 'the ConfigMap changes all the time'],
+  [{ live: [aContent('web', BAD, { isRenewed: true })] }, STABLE, 'a machine renews it'],
+  [{ stable: undefined }, STABLE, 'the leader could not compare it with stable'],
+  [{ live: [aContent('web', BAD), EDITED_SECRET] }, STABLE, 'a Secret has an edit, too'],
+  [
+    { live: [aContent('web', BAD), { ...EDITED_SECRET, isRenewed: true }] },
+    'web',
+    'a certificate was renewed',
+  ],
 ] as const)
-  test(`a ConfigMap that ${what} is no sign of a fix`, async () => {
-    assert.equal(await objectRead(aRefusingPolicy({ edit }), { web: FIX }), STABLE);
+  test(`after a change of the ConfigMap, a pod reads ${expected} if ${when}`, async () => {
+    assert.equal(await objectRead(aRefusingPolicy({ edit }), { web: FIX }), expected);
   });
+
+test('a refused edit of two ConfigMaps stays out until both have changed', async () => {
+  const live = [aContent('web', BAD), aContent('other', { a: '2' })];
+  const policy = aRefusingPolicy({ edit: { live } });
+  assert.equal(await objectRead(policy, { web: BAD, other: { a: '1' } }), STABLE);
+  assert.equal(await objectRead(policy, { web: FIX, other: { a: '2' } }), STABLE);
+  assert.equal(await objectRead(policy, { web: FIX, other: { a: '1' } }), 'web');
+});
+
+test('a digest with another key shows no change', async () => {
+  const { admit } = aWebhook(aRefusingPolicy(), { web: BAD }, 'another token');
+  assert.equal(objectIn(await admit(aPod())), STABLE);
+});
+
+test('a read that hangs delays a pod by one second, and a repeated review not at all', async () => {
+  const { admit, reads, clock } = aWebhook(aRefusingPolicy(), { web: new Promise(() => {}) });
+  assert.equal(objectIn(await admit(aPod(), true)), STABLE);
+  assert.deepEqual(reads, []);
+  const pods = Promise.all([admit(aPod()), admit(aPod({ owner: 'web-next' }))]);
+  await new Promise(setImmediate);
+  clock.turn(1_000);
+  assert.deepEqual((await pods).map(objectIn), [STABLE, STABLE]);
+});
 
 test('an optional ConfigMap whose deletion was refused is fixed when it is back', async () => {
   const edit = { live: [{ kind: 'ConfigMap', name: 'web', digest: null, files: [] }] };
@@ -163,7 +198,7 @@ test('an optional ConfigMap whose deletion was refused is fixed when it is back'
 });
 
 test("a CronJob's pod gets the fix", async () => {
-  const pod = aPod({ owner: `web-${Math.floor(NOW / 60_000)}`, kind: 'Job' });
+  const pod = aPod({ owner: `web-${Math.floor(Date.now() / 60_000)}`, kind: 'Job' });
   assert.equal(await objectRead(aRefusingPolicy(), { web: BAD }, pod), STABLE);
   assert.equal(await objectRead(aRefusingPolicy(), { web: FIX }, pod), 'web');
 });
@@ -190,11 +225,23 @@ for (const [objects, object, expected, what] of [
     assert.equal(variable?.value, expected);
   });
 
-test('many pods of a fix share one read, and their repeated reviews agree', async () => {
+for (const [web, expected] of [
+  [FIX, 'web'],
+  [BAD, STABLE],
+] as const)
+  test(`many pods that get ${expected} share one read, and a repeated review agrees`, async () => {
+    const { admit, reads, clock } = aWebhook(aRefusingPolicy(), { web });
+    const pods = await Promise.all(Array.from({ length: 50 }, () => admit(aPod())));
+    clock.turn(3_000);
+    pods.push(await admit(pods[0] ?? assert.fail(), true));
+    assert.deepEqual([[...new Set(pods.map(objectIn))], reads], [[expected], ['web']]);
+  });
+
+test('a bad edit that is applied again after its fix stays out', async () => {
   const objects: Objects = { web: FIX };
-  const { admit, reads } = aWebhook(aRefusingPolicy(), objects);
-  const [first] = await Promise.all(Array.from({ length: 50 }, () => admit(aPod())));
-  objects['web'] = new Error('timeout');
-  assert.equal(objectIn(await admit(first ?? assert.fail(), true)), 'web');
-  assert.deepEqual(reads, ['web']);
+  const { admit, clock } = aWebhook(aRefusingPolicy(), objects);
+  await admit(aPod());
+  objects['web'] = BAD;
+  clock.turn(1_000);
+  assert.equal(objectIn(await admit(aPod())), STABLE);
 });

@@ -11,95 +11,119 @@ import { withoutHash } from '../../crds/source.ts';
 import { hasRefusedEdit, identify, policiesSelecting } from '../../lib/inject/claim.ts';
 import { pinCronJobPod } from '../../lib/inject/cron-jobs.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import { createExpiring, createLimiter } from '../../lib/limits/limiters.ts';
-import { hasRefusedContent } from '../../lib/sources/refused-config-maps.ts';
+import { createExpiring, createLimiter, createReadCache } from '../../lib/limits/limiters.ts';
+import type { Clock } from '../../lib/process/process.ts';
+import { hasChanged } from '../../lib/sources/refused-config-maps.ts';
 import { type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
 import { type PodManifest, referencesIn } from '../../lib/workloads/pod-spec.ts';
+import { templateOf } from '../../lib/workloads/templates.ts';
+import { awaitUntil } from './await-until.ts';
 import { chooseStart } from './pinning.ts';
 
-/** Returns the policies for one review. A policy whose refused edit has changed counts as free. */
+/**
+ * Returns the policies for one review. A policy whose refused ConfigMaps have all changed is
+ * treated as if it had no refused edit.
+ */
 export type NoticeFixes = (
   policies: readonly ReloadPolicy[],
   pod: PodManifest,
-  timeLeftMs: number,
+  timing: { readonly isHurried: boolean; readonly timeLeftMs: () => number },
 ) => Promise<readonly ReloadPolicy[]>;
 
 type FixOptions = {
   readonly kube: Pick<Kube, 'get'>;
   /** Null until the webhook has read its token. */
   readonly token: () => string | null;
-  readonly now: () => number;
+  readonly clock: Pick<Clock, 'now' | 'after'>;
+};
+
+type Search = {
+  readonly namespace: string;
+  readonly refused: readonly RefusedConfigMap[];
+  readonly deadline: number;
 };
 
 /** The reads get at most half of the review's time. The rest is for the leader's answer. */
 const MAX_READ_MS = 1_000;
 /** A ConfigMap may have 1 MiB, so few are read at once. */
 const MAX_READS = { perNamespace: 1, total: 4 };
-/** The repeated review of a pod has little time, and must agree with the first one. */
-const FIX_CACHE = { max: 10_000, ttlMs: 5_000 };
+const MAX_CACHE_ENTRIES = 10_000;
+/** The pods of a template share one answer for this long. */
+const SHARED_MS = 1_000;
+/** A repeated review reads nothing, and must agree with the first one. */
+const REPEAT_MS = 5_000;
 
-export function createFixNotice({ kube, token, now }: FixOptions): NoticeFixes {
+export function createFixNotice({ kube, token, clock }: FixOptions): NoticeFixes {
   const limiter = createLimiter(MAX_READS);
-  const fixes = createExpiring<true>(FIX_CACHE.max, now);
-  return async (policies, pod, timeLeftMs) => {
-    const deadline = now() + Math.min(MAX_READ_MS, timeLeftMs / 2);
+  const answers = createReadCache<boolean>(MAX_CACHE_ENTRIES, SHARED_MS, clock.now);
+  const recentFixes = createExpiring<true>(MAX_CACHE_ENTRIES, clock.now);
+  return async (policies, pod, { isHurried, timeLeftMs }) => {
+    const deadline = clock.now() + Math.min(MAX_READ_MS, timeLeftMs() / 2);
+    const refusing = findRefusing(policies, pod, clock.now());
+    if (refusing.length === 0) return policies;
+    const asNamedByPod = indexObjects(pod);
+    const template = templateOf(pod.metadata ?? {});
     const fixed = new Set<ReloadPolicy>();
-    for (const policy of policies)
-      if (keepsEditFrom(policy, pod, now()) && (await isFixed(policy, pod, deadline)))
-        fixed.add(policy);
-    return fixed.size === 0 ? policies : policies.map((it) => (fixed.has(it) ? asFree(it) : it));
+    for (const policy of refusing) {
+      const { namespace } = policy.metadata;
+      const refused = listRefused(policy).map(asNamedByPod);
+      const key = hash('sha256', JSON.stringify([namespace, template, refused]));
+      const isFixed = isHurried
+        ? recentFixes.get(key)
+        : await readInTime(key, { namespace, refused, deadline });
+      if (isFixed) fixed.add(policy);
+    }
+    return policies.map((it) => (fixed.has(it) ? asFree(it) : it));
   };
 
-  async function isFixed({ metadata, status }: ReloadPolicy, pod: PodManifest, deadline: number) {
-    const refused = (status?.memory?.refusedConfigMaps ?? []).map((it) => asNamedBy(pod, it));
-    if (refused.length === 0) return false;
-    const key = hash('sha256', JSON.stringify([metadata.namespace, refused]));
-    if (fixes.get(key)) return true;
-    return await limiter.run(metadata.namespace, async () => {
-      // Another review may have found the fix while this one was waiting.
-      if (fixes.get(key)) return true;
-      const hasChanged = await hasAnyChanged(metadata.namespace, refused, deadline);
-      if (hasChanged) fixes.set(key, true, now() + FIX_CACHE.ttlMs);
-      return hasChanged;
-    });
+  async function readInTime(key: string, search: Search): Promise<boolean> {
+    if (clock.now() >= search.deadline) return false;
+    const answer = answers(key, () => limiter.run(search.namespace, () => haveAllChanged(search)));
+    const isFixed = (await awaitUntil(answer, search.deadline, clock)) === true;
+    if (isFixed) recentFixes.set(key, true, clock.now() + REPEAT_MS);
+    return isFixed;
   }
 
   /** A ConfigMap that cannot be read in time counts as unchanged, so the edit stays out. */
-  async function hasAnyChanged(
-    namespace: string,
-    refused: readonly RefusedConfigMap[],
-    deadline: number,
-  ): Promise<boolean> {
+  async function haveAllChanged({ namespace, refused, deadline }: Search): Promise<boolean> {
     const knownToken = token();
     for (const entry of refused) {
-      const timeoutMs = Math.floor(deadline - now());
+      const timeoutMs = Math.floor(deadline - clock.now());
       if (knownToken === null || timeoutMs <= 0) return false;
-      const object = await kube
-        .get<SourceData>(sourcePath('ConfigMap', namespace, entry.object), { timeoutMs })
-        .catch(() => 'unknown' as const);
-      if (object === 'unknown') return false;
-      if (!hasRefusedContent(entry, object, { namespace, token: knownToken })) return true;
+      const path = sourcePath('ConfigMap', namespace, entry.object);
+      const object = await kube.get<SourceData>(path, { timeoutMs }).catch(() => null);
+      if (!hasChanged(entry, object, { namespace, token: knownToken })) return false;
     }
-    return false;
+    return true;
   }
 }
 
-/** Whether the pod would read the sources if their edit were not refused. */
-function keepsEditFrom(policy: ReloadPolicy, pod: PodManifest, now: number): boolean {
-  if (!hasRefusedEdit(policy)) return false;
-  if (pinCronJobPod(pod, [policy], now) !== null) return true;
-  const isSelected = policiesSelecting(identify(pod.metadata), [policy]).length > 0;
-  return (
-    isSelected && chooseStart(policy, pod) !== 'live' && chooseStart(asFree(policy), pod) === 'live'
+/** The policies whose refusal alone keeps their sources from the pod. */
+function findRefusing(
+  policies: readonly ReloadPolicy[],
+  pod: PodManifest,
+  now: number,
+): readonly ReloadPolicy[] {
+  const refusing = policies.filter((it) => hasRefusedEdit(it) && listRefused(it).length > 0);
+  if (refusing.length === 0 || pinCronJobPod(pod, refusing, now) !== null) return refusing;
+  return policiesSelecting(identify(pod.metadata), refusing).filter(
+    (it) => chooseStart(asFree(it), pod) === 'live' && chooseStart(it, pod) !== 'live',
   );
 }
 
+function listRefused({ status }: ReloadPolicy): readonly RefusedConfigMap[] {
+  return status?.memory?.refusedConfigMaps ?? [];
+}
+
 /** With kustomize, the fix is a new object, which only the pod names. */
-function asNamedBy({ spec }: PodManifest, entry: RefusedConfigMap): RefusedConfigMap {
-  const references = referencesIn(spec);
-  if (references.includes(`ConfigMap/${entry.object}`)) return entry;
-  const renamed = references.find((it) => withoutHash(it) === `ConfigMap/${entry.source}`);
-  return { ...entry, object: renamed?.split('/')[1] ?? entry.object };
+function indexObjects({ spec }: PodManifest): (entry: RefusedConfigMap) => RefusedConfigMap {
+  const references = new Set(referencesIn(spec));
+  const bySource = Map.groupBy(references, withoutHash);
+  return (entry) => {
+    if (references.has(`ConfigMap/${entry.object}`)) return entry;
+    const [renamed] = bySource.get(`ConfigMap/${entry.source}`) ?? [];
+    return { ...entry, object: renamed?.split('/')[1] ?? entry.object };
+  };
 }
 
 function asFree(policy: ReloadPolicy): ReloadPolicy {

@@ -201,7 +201,7 @@ async function reviewPod(
   const newPod = review.pod as PodManifest;
   const labels = newPod.metadata?.labels ?? {};
   const found = await policiesFor(review.namespace, newPod, timing.isHurried);
-  const policies = (await noticeFixes?.(found, newPod, timing.timeLeftMs())) ?? found;
+  const policies = (await noticeFixes?.(found, newPod, timing)) ?? found;
   const cronJobPod = pinCronJobPod(newPod, policies, Date.now());
   if (cronJobPod !== null) return answerCronJob(review, cronJobPod);
 
