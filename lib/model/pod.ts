@@ -174,6 +174,11 @@ export type Pin = {
   /** The part of `on` that also matches in the pod's unread keys. Absent if all do. */
   readonly onCopies?: readonly Revision[];
   /**
+   * Only for a pod that lacks the pin of a Secret, and may have others: the known revisions that
+   * match its copies.
+   */
+  readonly partlyOn?: readonly Revision[];
+  /**
    * The pod reads a live object, and started before the object's last edit. The content that the
    * pod has is unknown.
    */

@@ -128,10 +128,26 @@ function convertTrouble(pod: Pod): Pin['trouble'] {
   return { cause, message: sayTrouble(trouble, pod), isUnschedulable };
 }
 
-function findFittingRevisions(pod: Pod, input: PodInput): Pick<Pin, 'on' | 'onCopies'> {
+function findFittingRevisions(
+  pod: Pod,
+  input: PodInput,
+): Pick<Pin, 'on' | 'onCopies' | 'partlyOn'> {
   const on = podRevisions(pod, input);
   const onCopies = pod.keysRead ? podRevisions(withAllKeysRead(pod), input) : on;
-  return onCopies === null || onCopies.length === on?.length ? { on } : { on, onCopies };
+  return {
+    on,
+    ...(onCopies !== null && onCopies.length !== on?.length && { onCopies }),
+    ...(pod.hasUnpinnedSecret && { partlyOn: findRevisionsOfCopies(pod, input) }),
+  };
+}
+
+function findRevisionsOfCopies(
+  { refersTo = [] }: Pod,
+  { contents }: PodInput,
+): readonly Revision[] {
+  const { pinsOf } = indexReferences(refersTo);
+  const matchesPod = (source: SourceContent) => pinsOf(source).every((it) => it === copyOf(source));
+  return contents.filter(({ sources }) => sources.every(matchesPod)).map(({ name }) => name);
 }
 
 function withAllKeysRead(pod: Pod): Pod {

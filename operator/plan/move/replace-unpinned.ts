@@ -18,6 +18,7 @@ import {
   isSince,
   missedItsPin,
   PIN_RETRY_MS,
+  readsAllOf,
   runsCandidate,
   type Unpinned,
   unpinnedSince,
@@ -126,10 +127,12 @@ export function podToTestWebhook(view: View): readonly TargetPod[] {
  * Behind a blocked webhook, each successor reads the live sources. That helps only a pod that
  * should have their content and lacks it, as after a revert.
  */
-export function isReplacedInVain(view: View, { pin }: TargetPod, assigned?: Revision): boolean {
+export function isReplacedInVain(view: View, pod: TargetPod, assigned?: Revision): boolean {
+  const { pin } = pod;
   if (view.blockedWebhookPort === undefined || view.isLeaving || pin?.isLeftover) return false;
-  const hasLiveContent = pin?.isPinned === false && !pin.mayBeOlder;
-  return hasLiveContent || assigned !== liveRevision(view.source);
+  const live = liveRevision(view.source);
+  const hasLiveContent = readsAllOf(pod, live) && !pin?.mayBeOlder;
+  return hasLiveContent || assigned !== live;
 }
 
 function firstPodIfDue(queue: PodQueue | null, now: Millis): readonly TargetPod[] {

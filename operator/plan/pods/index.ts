@@ -99,4 +99,10 @@ export {
   withUnaffectedPods,
 } from './state.ts';
 export { findAwaitedSuccessors } from './successors.ts';
-export { missedItsPin, PIN_RETRY_MS, type Unpinned, unpinnedSince } from './unpinned.ts';
+export {
+  missedItsPin,
+  PIN_RETRY_MS,
+  readsAllOf,
+  type Unpinned,
+  unpinnedSince,
+} from './unpinned.ts';

@@ -7,7 +7,7 @@
  * replace-unpinned.ts.
  */
 
-import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
+import type { Millis, Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { firstNames, formatTime } from '../../../lib/model/words.ts';
 import { isSince } from './state.ts';
 
@@ -46,6 +46,15 @@ export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unp
   const names = firstNames(pods.map(({ name }) => name));
   const reason: Reason = { reason: 'WebhookUnreachable', names, at: formatTime(nextTestAt) };
   return { pods, nextTestAt, reason };
+}
+
+/**
+ * No pin keeps a part of the `live` revision from the pod. Without a leader, a pod may read a
+ * Secret directly, and still be pinned to the stable copy of a refused ConfigMap.
+ */
+export function readsAllOf({ pin }: TargetPod, live: Revision | null): boolean {
+  if (pin?.isPinned !== false) return false;
+  return pin.partlyOn?.some((revision) => revision === live) ?? true;
 }
 
 /** The pod has no pin, and replacing it would help: it can be pinned, and its node answers. */

@@ -10,7 +10,7 @@
  */
 
 import type { Owner, Situation, Target, TargetPod } from '../../../lib/model/situation.ts';
-import { byOwner, unreportedPods } from '../pods/index.ts';
+import { byOwner, readsAllOf, unreportedPods } from '../pods/index.ts';
 import { isEditHidden, recordAsPassed, unpassedReleases } from '../releases/index.ts';
 import {
   endAs,
@@ -83,11 +83,13 @@ function isOfNewest({ template }: TargetPod, { templates: [newest] }: Owner): bo
  * The pod has neither a pin nor a sidecar. Or its sidecar has copied an edit while the operator was
  * down, which only that of a generated policy does. It then reports no revision.
  */
-function readsDirectly({ isGenerated }: View, pod: TargetPod): boolean {
+function readsDirectly({ isGenerated, source }: View, pod: TargetPod): boolean {
   const { pin, managed, link, running, asked, refused } = pod;
   const isAtRest = link.kind === 'connected' && asked === null && refused === null;
   if (isGenerated && isAtRest && running?.revision === null) return true;
-  return pin === undefined ? !managed : !pin.isPinned && pin.sidecar === undefined;
+  return pin === undefined
+    ? !managed
+    : readsAllOf(pod, liveRevision(source)) && pin.sidecar === undefined;
 }
 
 function isRefused({ quarantined, rollout }: State, target: Target): boolean {
