@@ -15,6 +15,7 @@ import { keyOfSource } from '../sources/source-cache.ts';
 import { LIVE_VOLUME_PREFIX, SIDECAR_CONTAINER } from '../workloads/pod-marks.ts';
 import {
   type Container,
+  type EnvVar,
   isLiveVolume,
   type PodManifest,
   referencesIn,
@@ -81,6 +82,20 @@ function describeLiveSources(policy: ReloadPolicy, { metadata = {} }: PodManifes
     { name: 'FLEETRELOAD_LIVE', value: 'refused' },
     ...(value === '' ? [] : [{ name: 'FLEETRELOAD_LIVE_EXCEPT', value }]),
   ];
+}
+
+/**
+ * For a new pod that has the sidecar already, as after a restore from a backup. The pod was told
+ * long ago that it may start on the live sources, which may have a refused edit by now.
+ */
+export function withoutLiveStart(pod: PodManifest): PodManifest {
+  const { initContainers = [] } = pod.spec;
+  const isUsable = ({ name, value }: EnvVar) => name === 'FLEETRELOAD_LIVE' && value === 'usable';
+  const sidecar = initContainers.find((it) => it.name === SIDECAR_CONTAINER);
+  if (!sidecar?.env?.some(isUsable)) return pod;
+  const env = sidecar.env.map((it) => (isUsable(it) ? { ...it, value: 'refused' } : it));
+  const changed = initContainers.map((it) => (it === sidecar ? { ...it, env } : it));
+  return { ...pod, spec: { ...pod.spec, initContainers: changed } };
 }
 
 /** The sources have an edit on trial, and a rollout will bring it to the pods of this template. */

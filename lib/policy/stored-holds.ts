@@ -34,3 +34,17 @@ export function holdsTemplate(
 ): boolean {
   return hold?.template === template && !hasExpired(hold, now);
 }
+
+/** A restored workload's policy has a status within this time. */
+const RESTORE_MS = 60_000;
+
+/**
+ * A restore from a backup brings back the shielded pods and the failed template, but no status. So
+ * the shields of a new workload count without a policy.
+ */
+export function mayBeRestored(
+  { createdAt = 0 }: { readonly createdAt?: number },
+  now: number,
+): boolean {
+  return now < createdAt + RESTORE_MS;
+}

@@ -36,6 +36,19 @@ test('a shield is removed, although writes hang in other namespaces', async () =
   assert.deepEqual(written, ['/api/v1/namespaces/shop/pods/db-0']);
 });
 
+for (const [owner, createdAt, what] of [
+  [null, -60_000, 'has no workload yet'],
+  [workloadId('StatefulSet', 'db'), -59_000, 'has a workload that may still get its policy'],
+] as const)
+  test(`a restored pod keeps its shield while it ${what}`, async () => {
+    const pods = [{ ...aShieldedPod('shop'), owner }];
+    const { context, written } = aCluster({ policies: [], pods });
+    const { time, pass } = passingTime();
+    sweepBounds(() => [], { ...context, workloadOf: () => ({ createdAt }) as never }, time);
+    await pass(1_500);
+    assert.deepEqual(written, []);
+  });
+
 test('a controller is woken, although writes hang in other namespaces', async () => {
   const base = aPolicy({ handle: { restart: {} } });
   const policies = NAMESPACES.map((namespace) => ({
@@ -76,6 +89,7 @@ function aCluster(given: {
     isLabelled: () => true,
     lead: { isLeading: () => true },
     log: { info: () => {} },
+    workloadOf: () => ({ createdAt: -60_000 }),
     now: () => 0,
   } as unknown as ActContext;
   return { context, written };

@@ -9,7 +9,7 @@ import { boundingPolicy } from '../../lib/inject/claim.ts';
 import { BY_NAMESPACE, createQueue, type Queue, type Time } from '../../lib/kube/queue.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
-import { findStoredHold } from '../../lib/policy/stored-holds.ts';
+import { findStoredHold, mayBeRestored } from '../../lib/policy/stored-holds.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import { removeBound } from '../../lib/workloads/replica-sets.ts';
 import type { Template } from '../../lib/workloads/templates.ts';
@@ -89,10 +89,18 @@ export function sweepBounds(
   function findUnattended(namespace: string, shielded: readonly Pod[]): readonly Pod[] {
     const policiesOf = indexPolicies(policiesIn(policies.list(namespace)));
     return shielded.filter((pod) => {
+      if (isLabelled(namespace) && awaitsRestore(pod)) return false;
       // The size of the template counts, and not that of the pod.
       const { labels, owner } = pod;
       return boundingPolicy({ labels, owner }, policiesOf(pod), isLabelled(namespace)) === null;
     });
+  }
+
+  /** A restore creates the pods before their workload. */
+  function awaitsRestore({ namespace, owner }: Pod): boolean {
+    if (owner === null) return true;
+    const workload = context.workloadOf(namespace, owner);
+    return workload !== undefined && mayBeRestored(workload, context.now());
   }
 
   /**

@@ -432,6 +432,19 @@ for (const [change, isAllowed, why] of [
     assert.equal((await review('pods', null, DAEMON_POD, 'answerShield')).allowed, isAllowed);
   });
 
+for (const [leader, seconds, isAllowed, why] of [
+  [false, 55, false, 'waits for its policy'],
+  [false, 60, true, 'waits for at most a minute'],
+  ['away', 0, true, 'does not wait if no leader runs'],
+] as const)
+  test(`the restored old pod of a refused template ${why}`, async (t) => {
+    const { cluster, review, wait } = aWebhook(t);
+    const metadata = { generation: 1, creationTimestamp: new Date().toISOString() };
+    Object.assign(cluster, { leader, metadata, policies: [] });
+    await wait(seconds);
+    assert.equal((await review('pods', null, DAEMON_POD, 'answerShield')).allowed, isAllowed);
+  });
+
 test('the second review of a delete, whose pod is terminating by then, is not held', async (t) => {
   const { cluster, review } = aWebhook(t);
   cluster.leader = true;

@@ -16,7 +16,12 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { boundingPolicy, hasReason, identify } from '../../lib/inject/claim.ts';
 import { findTrueCondition, type Kube } from '../../lib/kube/client.ts';
 import type { Bound } from '../../lib/model/situation.ts';
-import { findStoredHold, hasExpired, holdsTemplate } from '../../lib/policy/stored-holds.ts';
+import {
+  findStoredHold,
+  hasExpired,
+  holdsTemplate,
+  mayBeRestored,
+} from '../../lib/policy/stored-holds.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import { controllerUid, REFUSED_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import type { RawPod } from '../../lib/workloads/pods.ts';
@@ -29,7 +34,14 @@ import {
 import { type RawTemplate, stripTemplate, type Template } from '../../lib/workloads/templates.ts';
 import { ownsPodsDirectly, type WorkloadId } from '../../lib/workloads/workload-id.ts';
 import { buildResponse, patchOf, type ReviewReply } from './admission-review.ts';
-import { blocksScaleUp, isAtZero, readOwner, readReplacingOwner, readSets } from './read-owner.ts';
+import {
+  blocksScaleUp,
+  isAtZero,
+  type OwnedPod,
+  readOwner,
+  readReplacingOwner,
+  readSets,
+} from './read-owner.ts';
 import { type AskFailing, type AskHold, isReportedFailing } from './slots/ask-slot.ts';
 
 type HoldingOptions = {
@@ -95,7 +107,7 @@ export function createHolding(options: HoldingOptions) {
 }
 
 /** Keeps a StatefulSet or DaemonSet from deleting pods ahead of their wave. */
-function createDeleteGuard({ askHold, policies, kube, now }: HoldingOptions) {
+function createDeleteGuard({ askHold, askFailing, policies, kube, now }: HoldingOptions) {
   return { refuseDelete, refuseShielded };
 
   /**
@@ -105,6 +117,7 @@ function createDeleteGuard({ askHold, policies, kube, now }: HoldingOptions) {
   async function refuseShielded(request: Request): Promise<string | null> {
     const pod = findHoldablePod(request);
     if (pod?.refusedGeneration === undefined) return null;
+    if (pod.policy === null) return await refuseRestored(pod);
     const refusal = `the new pod template failed its rollout: see ${formatGetCommand(pod.policy)}`;
     const workload = await readReplacingOwner(kube, pod);
     if (workload === 'none') return null;
@@ -113,7 +126,17 @@ function createDeleteGuard({ askHold, policies, kube, now }: HoldingOptions) {
     return isUnchanged || holdsTemplate(pod.hold, workload.template, now()) ? refusal : null;
   }
 
-  /** Only a Ready pod of a StatefulSet or DaemonSet with a policy can be held. */
+  /** The controller would replace restored pods before their policy has a status again. */
+  async function refuseRestored(pod: OwnedPod): Promise<string | null> {
+    const workload = await readReplacingOwner(kube, pod);
+    if (typeof workload === 'string' || !mayBeRestored(workload, now())) return null;
+    const isLeaderAway = (await askFailing()) === 'away';
+    return isLeaderAway
+      ? null
+      : 'this pod was restored with a failed template, and waits for its policy';
+  }
+
+  /** Only a Ready pod of a StatefulSet or DaemonSet can be held. */
   function findHoldablePod({ namespace, oldObject }: Request) {
     const { metadata, spec, status: podStatus } = oldObject as unknown as RawPod;
     // The API server may review one delete twice. The pod is terminating by the second time.
@@ -123,7 +146,6 @@ function createDeleteGuard({ askHold, policies, kube, now }: HoldingOptions) {
     const isReady = findTrueCondition('Ready', podStatus?.conditions) !== undefined;
     if (!isReady || owner === null || !ownsPodsDirectly(owner)) return null;
     const policy = boundingPolicy(pod, policies(namespace), /* isLabelled */ true);
-    if (policy === null) return null;
     const refusedGeneration = metadata.annotations?.[REFUSED_ANNOTATION];
     return {
       namespace,
@@ -132,7 +154,7 @@ function createDeleteGuard({ askHold, policies, kube, now }: HoldingOptions) {
       owner,
       ownerUid: controllerUid(metadata.ownerReferences),
       policy,
-      hold: findStoredHold(policy, owner.key),
+      hold: policy === null ? undefined : findStoredHold(policy, owner.key),
       refusedGeneration,
     };
   }
@@ -140,7 +162,7 @@ function createDeleteGuard({ askHold, policies, kube, now }: HoldingOptions) {
   /** Returns why the pod's controller may not delete it, or null. */
   async function refuseDelete(request: Request, isHurried: boolean): Promise<string | null> {
     const pod = findHoldablePod(request);
-    if (pod === null || hasExpired(pod.hold, now())) return null;
+    if (pod?.policy == null || hasExpired(pod.hold, now())) return null;
     const { policy, hold } = pod;
     const leaderHolds = await askAboutPod(policy, pod.name, isHurried);
     const mayBeHeld = leaderHolds === 'away' ? hold !== undefined : leaderHolds;

@@ -18,7 +18,7 @@ import {
 
 type Reader = Pick<Kube, 'get'>;
 type Owned = { readonly namespace: string; readonly owner: WorkloadId };
-type OwnedPod = Owned & {
+export type OwnedPod = Owned & {
   readonly name: string;
   readonly ownerUid: string | undefined;
   readonly node: string | undefined;

@@ -74,3 +74,14 @@ test("a Secret with kustomize's hash keeps its pin, because no object has the sh
 test('a repeated review keeps the pin that the first one has given', async () => {
   assert.equal(secretOf(await admit(aPinnedPod(), [], true)), `db-${OLD}`);
 });
+
+for (const [isRepeat, expected, what] of [
+  [false, 'refused', 'a restored sidecar starts on the stable files, and not on the live ones'],
+  [true, 'usable', 'a repeated review leaves the start of a sidecar as the first one has set it'],
+] as const)
+  test(what, async () => {
+    const env = [{ name: 'FLEETRELOAD_LIVE', value: 'usable' }];
+    const spec = { initContainers: [{ name: 'fleet-reload', env }], containers: [{ name: 'app' }] };
+    const pod = await admit({ metadata: { name: 'web-1' }, spec }, [], isRepeat);
+    assert.equal(pod.spec.initContainers?.[0]?.env?.[0]?.value, expected);
+  });

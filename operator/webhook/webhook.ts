@@ -19,6 +19,7 @@ import {
 import { pinCronJobPod } from '../../lib/inject/cron-jobs.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
 import { hasInjectedSidecar, hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
+import { withoutLiveStart } from '../../lib/inject/live-volumes.ts';
 import { REVISION_ANNOTATION, withLiveBootstrap } from '../../lib/inject/pin.ts';
 import {
   withoutRestoredBootstrap,
@@ -234,7 +235,7 @@ async function reviewPod(
   if (results.length === 0)
     return answerWithoutPolicy(
       review,
-      withoutRestoredSecrets(newPod, policies, timing),
+      withoutRestoredSecrets(timing.isRepeat ? newPod : withoutLiveStart(newPod), policies, timing),
       injections,
     );
   const admitted =

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { backUpAndDelete } from '../../support/backup.ts';
 import { isReady, linesOf } from '../../support/containers.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { appConfig, nodeKind } from '../../support/node-kind.ts';
@@ -182,16 +183,6 @@ story('a restored pod gets the value that was rotated since its backup', async (
   await settlesOn(testApp, '2 2 2 rotated');
 });
 
-story('restored pods that have started on a refused value go back to stable', async (stage) => {
-  const testApp = await createTestApp(stage);
-  await testApp.apply(secretWith('bad'));
-  await testApp.until('it is rolled back', ({ outcome }) => outcome === 'RolledBack');
-  await settlesOn(testApp, `1 1 1 ${LEAKED}`);
-  const restore = await backUpAndDelete(testApp);
-  await restore('Secret', 'ConfigMap', 'Pod', 'ReplicaSet', 'Deployment', 'ReloadPolicy');
-  await settlesOn(testApp, `1 1 1 ${LEAKED}`);
-});
-
 const sidecarStory = storiesOf(
   nodeKind({
     replicas: 2,
@@ -252,34 +243,6 @@ async function recreatePolicy(testApp: StartingWorkload): Promise<void> {
     'the new policy has a stable revision',
     async () => (await readStable()) === testApp.status().stableRevision,
   );
-}
-
-/**
- * Deletes the app, its policy and our copies. The returned function restores some kinds as a backup
- * tool does: without the status, the uids, the owners and generateName.
- */
-async function backUpAndDelete({ namespace, pods }: StartingWorkload) {
-  type Item = { kind: string; metadata: { name: string; labels?: object; annotations?: object } };
-  const run = (...args: string[]) => kubectl([...args, '-n', namespace]);
-  const list = async (...args: string[]) =>
-    (JSON.parse(await run('get', ...args, '-o', 'json')) as { items: Item[] }).items;
-  const copies = ['secrets,configmaps', '-l', 'fleetreload.dev/copy'];
-  const backup = [...(await list(...copies)), ...(await list('pods,rs,deployments,rp'))];
-  await run('delete', 'reloadpolicies,deployments,reloads', '--all', '--cascade=foreground');
-  await until('the pods are gone', () => pods().length === 0);
-  await run('delete', ...copies);
-  return async (...kinds: readonly string[]) => {
-    const items = kinds
-      .flatMap((kind) => backup.filter((it) => it.kind === kind))
-      .filter(({ metadata }) => !('deletionTimestamp' in metadata))
-      .map(({ metadata: { name, labels, annotations }, ...item }) => ({
-        ...item,
-        status: undefined,
-        metadata: { name, labels, annotations },
-      }));
-    const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
-    await kubectl(['create', '-n', namespace, '-f', '-'], manifest);
-  };
 }
 
 function secretWith(value: string, annotations = {}) {
