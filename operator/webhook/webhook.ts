@@ -232,12 +232,11 @@ async function reviewPod(
     it.kind === 'none' ? [] : toResult(it.policy, it, 'sidecar'),
   );
   const results = [...pinResults, ...sidecarResults];
-  if (results.length === 0)
-    return answerWithoutPolicy(
-      review,
-      withoutRestoredSecrets(timing.isRepeat ? newPod : withoutLiveStart(newPod), policies, timing),
-      injections,
-    );
+  if (results.length === 0) {
+    // In a first review, only a restored pod has our sidecar already.
+    const pod = timing.isRepeat ? newPod : withoutLiveStart(newPod);
+    return answerWithoutPolicy(review, withoutRestoredSecrets(pod, policies, timing), injections);
+  }
   const admitted =
     pinning?.kind === 'pinned'
       ? pinning.pod
