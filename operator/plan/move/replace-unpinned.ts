@@ -1,14 +1,15 @@
 /**
  * Pods that are created while the webhook is unavailable ("away") get no pin, and read the live
  * sources. This file chooses pods for replace.ts to replace, so that their successors get a pin:
- * - `harmedUnpinnedPod`, at any time: a pod without a pin is down, or has read a refused edit.
+ * - `harmedUnpinnedPod`, at any time: a pod without a pin is down, or has read an edit that was
+ *   refused or reverted.
  * - `podToTestWebhook`, during a rollout: the rollout is held until a new pod has a pin.
  *
  * Each returns a list of at most one pod, because the webhook may still be away. The limits of
  * move/limits.ts apply to these pods as to any other.
  */
 
-import type { Millis, Quarantined, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import type { Millis, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import {
   countMissing,
   isDown,
@@ -30,6 +31,7 @@ import {
   liveRevision,
   type Snapshot,
   type View,
+  wasGivenUp,
 } from '../state/index.ts';
 import { limitReplacements } from './limits.ts';
 
@@ -53,10 +55,10 @@ export function harmedUnpinnedPod(snapshot: Snapshot): readonly TargetPod[] {
   return hasJustMissedPin ? [] : down.slice(0, 1);
 }
 
-/** The pods that started on the content that was refused last, and when to replace the next one. */
+/** The pods that started on the edit that was refused or reverted last, and when to replace the next one. */
 export function findOnRefusedContent(snapshot: Snapshot): PodQueue | null {
   const { source, stable, owners } = snapshot;
-  const failure = lastFailure(snapshot);
+  const failure = lastFailure(snapshot) ?? findRevertedEdit(snapshot);
   if (failure === undefined || failure.revision === stable) return null;
   const pods = snapshot.pods.filter(
     (pod) => missedItsPin(pod) && mayHaveRead(snapshot, pod, failure),
@@ -80,11 +82,20 @@ export function findOnRefusedContent(snapshot: Snapshot): PodQueue | null {
   return { pods: pods.filter(canSurge), nextTestAt: outage.nextTestAt };
 }
 
+/** The `revision` of a reverted edit is not stored. */
+type DroppedEdit = { readonly revision?: Revision; readonly at: Millis };
+
+/** The sources went back to stable before the last rollout had a verdict. */
+function findRevertedEdit({ source, stable, rollout }: Snapshot): DroppedEdit | undefined {
+  const isReverted = wasGivenUp(rollout) && liveRevision(source) === stable;
+  return isReverted && rollout.startedAt !== null ? { at: rollout.startedAt } : undefined;
+}
+
 /** Whether a pod without a pin started while the sources had the content that then failed. */
 function mayHaveRead(
   { source, state, rollout }: Snapshot,
   pod: TargetPod,
-  failure: Quarantined,
+  failure: DroppedEdit,
 ): boolean {
   if (source.kind !== 'present') return false;
   // The failed edit came shortly before its rollout, and after the present stable.

@@ -122,7 +122,7 @@ function podsToReplace(
     .filter(({ uid, running }) => assigned.get(uid) === stable && running?.revision !== stable)
     .filter(({ pin }) => !(isStableNew && pin?.isPinned === false));
   const due = new Set([
-    // A pod that missed its pin, and is down or has read a refused edit.
+    // A pod that missed its pin, and is down or has read a refused or reverted edit.
     ...harmedUnpinnedPod(view),
     // Failing pods that are still pinned, although the workload reads its sources live by now. No
     // fix would reach them.
