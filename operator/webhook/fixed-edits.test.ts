@@ -103,8 +103,8 @@ function aWebhook(policy: ReloadPolicy, objects: Objects, token = 'token') {
     log: { info() {}, warn() {}, error: assert.fail } as never,
     now: () => 0,
   });
-  const admit = async (pod: PodManifest, isRepeat = false) => {
-    const { patch } = answerIn((await answer(aReview({ object: pod }), false, isRepeat)).body);
+  const admit = async (pod: PodManifest, { isRepeat = false, isHurried = false } = {}) => {
+    const { patch } = answerIn((await answer(aReview({ object: pod }), isHurried, isRepeat)).body);
     return jsonPatch.applyPatch(structuredClone(pod), (patch ?? []) as never).newDocument;
   };
   return { admit, reads, clock };
@@ -181,9 +181,9 @@ test('a digest with another key shows no change', async () => {
   assert.equal(objectIn(await admit(aPod())), STABLE);
 });
 
-test('a read that hangs delays a pod by one second, and a repeated review not at all', async () => {
+test('a read that hangs delays a pod by one second, and a hurried review not at all', async () => {
   const { admit, reads, clock } = aWebhook(aRefusingPolicy(), { web: new Promise(() => {}) });
-  assert.equal(objectIn(await admit(aPod(), true)), STABLE);
+  assert.equal(objectIn(await admit(aPod(), { isHurried: true })), STABLE);
   assert.deepEqual(reads, []);
   const pods = Promise.all([admit(aPod()), admit(aPod({ owner: 'web-next' }))]);
   await new Promise(setImmediate);
@@ -229,11 +229,11 @@ for (const [web, expected] of [
   [FIX, 'web'],
   [BAD, STABLE],
 ] as const)
-  test(`many pods that get ${expected} share one read, and a repeated review agrees`, async () => {
-    const { admit, reads, clock } = aWebhook(aRefusingPolicy(), { web });
+  test(`many pods that get ${expected} share one read, and another replica agrees`, async () => {
+    const { admit, reads } = aWebhook(aRefusingPolicy(), { web });
     const pods = await Promise.all(Array.from({ length: 50 }, () => admit(aPod())));
-    clock.turn(3_000);
-    pods.push(await admit(pods[0] ?? assert.fail(), true));
+    const otherReplica = aWebhook(aRefusingPolicy(), { web });
+    pods.push(await otherReplica.admit(pods[0] ?? assert.fail(), { isRepeat: true }));
     assert.deepEqual([[...new Set(pods.map(objectIn))], reads], [[expected], ['web']]);
   });
 

@@ -11,7 +11,7 @@ import { withoutHash } from '../../crds/source.ts';
 import { hasRefusedEdit, identify, policiesSelecting } from '../../lib/inject/claim.ts';
 import { pinCronJobPod } from '../../lib/inject/cron-jobs.ts';
 import type { Kube } from '../../lib/kube/client.ts';
-import { createExpiring, createLimiter, createReadCache } from '../../lib/limits/limiters.ts';
+import { createLimiter, createReadCache } from '../../lib/limits/limiters.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { hasChanged } from '../../lib/sources/refused-config-maps.ts';
 import { type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
@@ -27,7 +27,11 @@ import { chooseStart } from './pinning.ts';
 export type NoticeFixes = (
   policies: readonly ReloadPolicy[],
   pod: PodManifest,
-  timing: { readonly isHurried: boolean; readonly timeLeftMs: () => number },
+  timing: {
+    readonly isHurried: boolean;
+    readonly isRepeat: boolean;
+    readonly timeLeftMs: () => number;
+  },
 ) => Promise<readonly ReloadPolicy[]>;
 
 type FixOptions = {
@@ -50,14 +54,13 @@ const MAX_READS = { perNamespace: 1, total: 4 };
 const MAX_CACHE_ENTRIES = 10_000;
 /** The pods of a template share one answer for this long. */
 const SHARED_MS = 1_000;
-/** A repeated review reads nothing, and must agree with the first one. */
-const REPEAT_MS = 5_000;
 
 export function createFixNotice({ kube, token, clock }: FixOptions): NoticeFixes {
   const limiter = createLimiter(MAX_READS);
   const answers = createReadCache<boolean>(MAX_CACHE_ENTRIES, SHARED_MS, clock.now);
-  const recentFixes = createExpiring<true>(MAX_CACHE_ENTRIES, clock.now);
-  return async (policies, pod, { isHurried, timeLeftMs }) => {
+  return async (policies, pod, { isHurried, isRepeat, timeLeftMs }) => {
+    // A repeated review must read, too: it may reach another replica, which would pin the pod.
+    if (isHurried && !isRepeat) return policies;
     const deadline = clock.now() + Math.min(MAX_READ_MS, timeLeftMs() / 2);
     const refusing = findRefusing(policies, pod, clock.now());
     if (refusing.length === 0) return policies;
@@ -68,10 +71,7 @@ export function createFixNotice({ kube, token, clock }: FixOptions): NoticeFixes
       const { namespace } = policy.metadata;
       const refused = listRefused(policy).map(asNamedByPod);
       const key = hash('sha256', JSON.stringify([namespace, template, refused]));
-      const isFixed = isHurried
-        ? recentFixes.get(key)
-        : await readInTime(key, { namespace, refused, deadline });
-      if (isFixed) fixed.add(policy);
+      if (await readInTime(key, { namespace, refused, deadline })) fixed.add(policy);
     }
     return policies.map((it) => (fixed.has(it) ? asFree(it) : it));
   };
@@ -79,9 +79,7 @@ export function createFixNotice({ kube, token, clock }: FixOptions): NoticeFixes
   async function readInTime(key: string, search: Search): Promise<boolean> {
     if (clock.now() >= search.deadline) return false;
     const answer = answers(key, () => limiter.run(search.namespace, () => haveAllChanged(search)));
-    const isFixed = (await awaitUntil(answer, search.deadline, clock)) === true;
-    if (isFixed) recentFixes.set(key, true, clock.now() + REPEAT_MS);
-    return isFixed;
+    return (await awaitUntil(answer, search.deadline, clock)) === true;
   }
 
   /** A ConfigMap that cannot be read in time counts as unchanged, so the edit stays out. */
