@@ -20,9 +20,19 @@ const labels = { app: 'web' };
 async function findStable(configMap: string, wasOff: boolean) {
   const times = { bornAt: NOW - 60_000, begunAt: NOW - 60_000, readySince: NOW - 60_000 };
   const pods = ['a', 'b'].map((uid) => ({
-    ...{ uid, name: `web-${uid}`, namespace: 'shop', labels, owner, templateHash: 'new' },
-    ...{ ...times, firstReadyAt: times.readySince, phase: 'Running', containers: [] },
-    ...{ slot: uid, hasUnpinnedSecret: true, refersTo: [`ConfigMap/${configMap}`, 'Secret/web'] },
+    uid,
+    name: `web-${uid}`,
+    namespace: 'shop',
+    labels,
+    owner,
+    templateHash: 'new',
+    ...times,
+    firstReadyAt: times.readySince,
+    phase: 'Running',
+    containers: [],
+    slot: uid,
+    hasUnpinnedSecret: true,
+    refersTo: [`ConfigMap/${configMap}`, 'Secret/web'],
   }));
   const template = { name: 'web-new', owner, labels, number: 2, spec: 'same', since: NOW - 70_000 };
   const status = {

@@ -55,7 +55,7 @@ export function harmedUnpinnedPod(snapshot: Snapshot): readonly TargetPod[] {
   return hasJustMissedPin ? [] : down.slice(0, 1);
 }
 
-/** The pods that started on the edit that was refused or reverted last, and when to replace the next one. */
+/** The pods that started on the last refused or reverted edit, and when the next one is due. */
 export function findOnRefusedContent(snapshot: Snapshot): PodQueue | null {
   const { source, stable, owners } = snapshot;
   const failure = lastFailure(snapshot) ?? findRevertedEdit(snapshot);
