@@ -14,7 +14,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 value: 1000000
 preemptionPolicy: Never
 description: The pods of Fleet Reload are scheduled before those of apps, and preempt none.
@@ -31,7 +31,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   podSelector:
     matchLabels:
@@ -60,7 +60,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   podSelector:
     matchLabels:
@@ -81,7 +81,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   minAvailable: 1
   selector:
@@ -98,7 +98,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   minAvailable: 1
   selector:
@@ -116,7 +116,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 ---
 # Source: fleet-reload/templates/webhook.yaml
 apiVersion: v1
@@ -127,7 +127,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 ---
 # Source: fleet-reload/templates/access.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -137,7 +137,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   # Read policies and update their status. account.yaml restricts other writes to generated policies.
   - apiGroups: [fleetreload.dev]
@@ -255,7 +255,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloadclasses]
@@ -271,7 +271,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   # Count log lines for the `errors` gate, and keep the encrypted log of a failed pod.
   - apiGroups: [""]
@@ -293,7 +293,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [fleetreload.dev]
@@ -318,7 +318,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     # Namespace admins can only grant permissions that they hold themselves.
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -343,7 +343,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -362,7 +362,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   # Read the secret paths, which prove that a request comes from the API server.
   - apiGroups: [admissionregistration.k8s.io]
@@ -405,7 +405,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -423,7 +423,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-reload-classes }
 subjects:
   - { kind: ServiceAccount, name: fleet-reload, namespace: fleet-reload-system }
@@ -437,7 +437,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -456,7 +456,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -497,7 +497,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   - apiGroups: [""]
     resources: [secrets]
@@ -513,7 +513,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 rules:
   # The webhook's certificate, issued by the leader or cert-manager, and its credentials for calling the leader. This does not include the CA key.
   - apiGroups: [""]
@@ -530,7 +530,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -549,7 +549,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: fleet-reload-metrics-token }
 subjects:
   - { kind: ServiceAccount, name: fleet-reload, namespace: fleet-reload-system }
@@ -564,7 +564,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -585,7 +585,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   selector:
     app.kubernetes.io/name: fleet-reload-webhook
@@ -603,7 +603,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   selector:
     app.kubernetes.io/name: fleet-reload
@@ -626,7 +626,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   selector:
     app.kubernetes.io/part-of: fleet-reload
@@ -644,7 +644,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   replicas: 2
   selector:
@@ -656,7 +656,7 @@ spec:
       labels:
         app.kubernetes.io/name: fleet-reload
         app.kubernetes.io/instance: fleet-reload
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
         app.kubernetes.io/part-of: fleet-reload
     spec:
       serviceAccountName: fleet-reload
@@ -751,7 +751,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   replicas: 2
   selector:
@@ -764,7 +764,7 @@ spec:
         app.kubernetes.io/name: fleet-reload-webhook
         app.kubernetes.io/instance: fleet-reload
         app.kubernetes.io/part-of: fleet-reload
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
     spec:
       serviceAccountName: fleet-reload-webhook
       terminationGracePeriodSeconds: 10
@@ -848,7 +848,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
   annotations:
     # Without this, AKS rewrites each namespaceSelector, and the next upgrade conflicts with that change.
     admissions.enforcer/disabled: "true"
@@ -983,7 +983,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1061,7 +1061,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1119,7 +1119,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1199,7 +1199,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   failurePolicy: Fail
   matchConditions:
@@ -1221,7 +1221,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   failurePolicy: Fail
   matchConditions:
@@ -1260,7 +1260,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1289,7 +1289,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1317,7 +1317,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1368,7 +1368,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1394,7 +1394,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1431,7 +1431,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   failurePolicy: Fail
   matchConditions:
@@ -1487,7 +1487,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -1517,7 +1517,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -1556,7 +1556,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -1609,7 +1609,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1641,7 +1641,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1669,7 +1669,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1699,7 +1699,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1751,7 +1751,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1794,7 +1794,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-account-objects
   validationActions: [Deny]
@@ -1807,7 +1807,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-account-opt-in
   validationActions: [Deny]
@@ -1820,7 +1820,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-account-pods
   validationActions: [Deny]
@@ -1833,7 +1833,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-account-detached-pods
   validationActions: [Deny]
@@ -1846,7 +1846,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-account-replicasets
   validationActions: [Deny]
@@ -1859,7 +1859,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-account-system-pods
   validationActions: [Deny]
@@ -1872,7 +1872,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-account-reloads
   validationActions: [Deny]
@@ -1885,7 +1885,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-account-policies
   validationActions: [Deny]
@@ -1898,7 +1898,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-account-lease
   validationActions: [Deny]
@@ -1911,7 +1911,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-account-webhook
   validationActions: [Deny]
@@ -1924,7 +1924,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-binding-class
   validationActions: [Deny]
@@ -1937,7 +1937,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-refused
   validationActions: [Deny]
@@ -1950,7 +1950,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-fleet-deadline
   validationActions: [Warn]
@@ -1963,7 +1963,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-helm-wait
   validationActions: [Warn]
@@ -1977,7 +1977,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-kept
   validationActions: [Deny]
@@ -1994,7 +1994,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-kept
   validationActions: [Deny]
@@ -2014,7 +2014,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-absent
   validationActions: [Deny]
@@ -2027,7 +2027,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-log-keys
   validationActions: [Deny]
@@ -2040,7 +2040,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-account-bindings
   validationActions: [Deny]
@@ -2053,7 +2053,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-verbs
   validationActions: [Deny]
@@ -2065,7 +2065,7 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
   annotations:
     argocd.argoproj.io/sync-options: Delete=false
 spec: {"releaseBudget":"4m30s"}

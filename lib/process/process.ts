@@ -94,7 +94,7 @@ export function runProgram<O extends object>(
 }
 
 /** The operator's version, for its user agent and its log. It must match package.json. */
-export const VERSION = '0.1.0';
+export const VERSION = '0.2.0';
 
 /** The time is passed in, so that a test can turn it by hand. */
 export type Clock = {

@@ -331,7 +331,7 @@ export function createFileListReceiver(
   };
 }
 
-const VERSION = '0.1.0';
+const VERSION = '0.2.0';
 
 /**
  * Builds the sidecar's first frame. It reports the journal (the persistent state), so that a new

@@ -210,7 +210,7 @@ test('a release with another name and namespace does not refer to the default re
 /** The lines that contain "fleet-reload" regardless of the release name. */
 const FIXED_NAME_LINES = new Set([
   'app.kubernetes.io/name: fleet-reload',
-  'helm.sh/chart: fleet-reload-0.1.0',
+  'helm.sh/chart: fleet-reload-0.2.0',
   '- --sidecar-image=localhost/fleet-reload-sidecar:dev',
   'image: localhost/fleet-reload-operator:dev',
   "&& request.name in ['fleet-reload-ca', 'fleet-reload-digest-key', 'blue-fleet-reload-webhook-keys', 'blue-fleet-reload-metrics-token']",

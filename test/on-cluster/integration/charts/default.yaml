@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 value: 1000000
 preemptionPolicy: Never
 description: The pods of Fleet Reload are scheduled before those of apps, and preempt none.
@@ -27,9 +27,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -58,9 +58,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -81,9 +81,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   minAvailable: 1
   selector:
@@ -100,9 +100,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   minAvailable: 1
   selector:
@@ -120,9 +120,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 ---
 # Source: fleet-reload/templates/webhook.yaml
 apiVersion: v1
@@ -133,9 +133,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 ---
 # Source: fleet-reload/templates/access.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -145,9 +145,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 rules:
   # Read policies and update their status. account.yaml restricts other writes to generated policies.
   - apiGroups: [fleetreload.dev]
@@ -265,9 +265,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloadclasses]
@@ -283,9 +283,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 rules:
   # Count log lines for the `errors` gate, and keep the encrypted log of a failed pod.
   - apiGroups: [""]
@@ -307,9 +307,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [fleetreload.dev]
@@ -334,9 +334,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
     # Namespace admins can only grant permissions that they hold themselves.
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -361,9 +361,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -382,9 +382,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 rules:
   # Read the secret paths, which prove that a request comes from the API server.
   - apiGroups: [admissionregistration.k8s.io]
@@ -427,9 +427,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -447,9 +447,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-reload-classes }
 subjects:
   - { kind: ServiceAccount, name: fleet-reload, namespace: fleet-reload-system }
@@ -463,9 +463,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -484,9 +484,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -527,9 +527,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 rules:
   - apiGroups: [""]
     resources: [secrets]
@@ -545,9 +545,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 rules:
   # The webhook's certificate, issued by the leader or cert-manager, and its credentials for calling the leader. This does not include the CA key.
   - apiGroups: [""]
@@ -564,9 +564,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -585,9 +585,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: fleet-reload-metrics-token }
 subjects:
   - { kind: ServiceAccount, name: fleet-reload, namespace: fleet-reload-system }
@@ -602,9 +602,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -625,9 +625,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: fleet-reload-webhook
@@ -645,9 +645,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: fleet-reload
@@ -670,9 +670,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   selector:
     app.kubernetes.io/part-of: fleet-reload
@@ -690,9 +690,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   replicas: 2
   selector:
@@ -704,9 +704,9 @@ spec:
       labels:
         app.kubernetes.io/name: fleet-reload
         app.kubernetes.io/instance: fleet-reload
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: fleet-reload-0.1.0
+        helm.sh/chart: fleet-reload-0.2.0
         app.kubernetes.io/part-of: fleet-reload
     spec:
       serviceAccountName: fleet-reload
@@ -801,9 +801,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   replicas: 2
   selector:
@@ -816,7 +816,7 @@ spec:
         app.kubernetes.io/name: fleet-reload-webhook
         app.kubernetes.io/instance: fleet-reload
         app.kubernetes.io/part-of: fleet-reload
-        app.kubernetes.io/version: "0.1.0"
+        app.kubernetes.io/version: "0.2.0"
     spec:
       serviceAccountName: fleet-reload-webhook
       terminationGracePeriodSeconds: 10
@@ -900,9 +900,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     # Without this, AKS rewrites each namespaceSelector, and the next upgrade conflicts with that change.
     admissions.enforcer/disabled: "true"
@@ -1037,9 +1037,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1117,9 +1117,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1177,9 +1177,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1259,9 +1259,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   failurePolicy: Fail
   matchConditions:
@@ -1283,9 +1283,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   failurePolicy: Fail
   matchConditions:
@@ -1324,9 +1324,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1355,9 +1355,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1385,9 +1385,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1438,9 +1438,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1466,9 +1466,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1505,9 +1505,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   failurePolicy: Fail
   matchConditions:
@@ -1563,9 +1563,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -1595,9 +1595,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -1636,9 +1636,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   failurePolicy: Ignore
   matchConstraints:
@@ -1691,9 +1691,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1725,9 +1725,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1755,9 +1755,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1787,9 +1787,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
   failurePolicy: Fail
@@ -1841,9 +1841,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -1886,9 +1886,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-account-objects
   validationActions: [Deny]
@@ -1901,9 +1901,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-account-opt-in
   validationActions: [Deny]
@@ -1916,9 +1916,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-account-pods
   validationActions: [Deny]
@@ -1931,9 +1931,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-account-detached-pods
   validationActions: [Deny]
@@ -1946,9 +1946,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-account-replicasets
   validationActions: [Deny]
@@ -1961,9 +1961,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-account-system-pods
   validationActions: [Deny]
@@ -1976,9 +1976,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-account-reloads
   validationActions: [Deny]
@@ -1991,9 +1991,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-account-policies
   validationActions: [Deny]
@@ -2006,9 +2006,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-account-lease
   validationActions: [Deny]
@@ -2021,9 +2021,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-account-webhook
   validationActions: [Deny]
@@ -2036,9 +2036,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-binding-class
   validationActions: [Deny]
@@ -2051,9 +2051,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-refused
   validationActions: [Deny]
@@ -2066,9 +2066,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-fleet-deadline
   validationActions: [Warn]
@@ -2081,9 +2081,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-helm-wait
   validationActions: [Warn]
@@ -2097,9 +2097,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-kept
   validationActions: [Deny]
@@ -2116,9 +2116,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-kept
   validationActions: [Deny]
@@ -2138,9 +2138,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-absent
   validationActions: [Deny]
@@ -2153,9 +2153,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-log-keys
   validationActions: [Deny]
@@ -2168,9 +2168,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-account-bindings
   validationActions: [Deny]
@@ -2183,9 +2183,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
 spec:
   policyName: fleet-reload-verbs
   validationActions: [Deny]
@@ -2198,9 +2198,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
     fleetreload.dev/protect: manual
     pod-security.kubernetes.io/enforce: restricted
   annotations:
@@ -2219,9 +2219,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: post-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -2235,9 +2235,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-weight: "-2"
@@ -2254,9 +2254,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: Post-Delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
@@ -2270,9 +2270,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-weight: "-2"
@@ -2398,9 +2398,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-weight: "-2"
@@ -2428,9 +2428,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-weight: "-2"
@@ -2446,9 +2446,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: post-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -2463,9 +2463,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: Post-Delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
@@ -2484,9 +2484,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: post-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -2502,9 +2502,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: Post-Delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
@@ -2521,9 +2521,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-weight: "-2"
@@ -2551,9 +2551,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-weight: "-2"
@@ -2571,9 +2571,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-weight: "0"
@@ -2616,9 +2616,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-weight: "-1"
@@ -2672,9 +2672,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: post-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -2719,9 +2719,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: Post-Delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
@@ -2767,9 +2767,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: post-install,post-upgrade
     helm.sh/hook-delete-policy: hook-failed
@@ -2786,9 +2786,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-weight: "-1"
@@ -2814,9 +2814,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: Post-Delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
@@ -2864,9 +2864,9 @@ metadata:
   labels:
     app.kubernetes.io/name: fleet-reload
     app.kubernetes.io/instance: fleet-reload
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: fleet-reload-0.1.0
+    helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: Post-Delete
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded,hook-failed
