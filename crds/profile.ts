@@ -16,6 +16,16 @@ const HttpReload = z.object({
     .describe(
       'Flags that can move or restrict the endpoint. If any is set, the endpoint is not used.',
     ),
+  portFlags: texts(8)
+    .optional()
+    .describe(
+      'Flags whose value replaces port, such as 9091 or :9091. The first one that is set counts.',
+    ),
+  prefixFlags: texts(8)
+    .optional()
+    .describe(
+      "Flags whose value goes before path. Of a URL, only the URL's path is used. The first one that is set counts.",
+    ),
 });
 
 const SignalReload = z.object({

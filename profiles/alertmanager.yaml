@@ -6,7 +6,10 @@ paths: [/etc/alertmanager/alertmanager.yml]
 http:
   port: 9093
   path: /-/reload
-  unlessFlags: [--web.listen-address, --web.config.file, --web.route-prefix, --web.external-url]
+  portFlags: [--web.listen-address]
+  prefixFlags: [--web.route-prefix, --web.external-url]
+  # This file can turn on TLS or a login.
+  unlessFlags: [--web.config.file]
 signal: { signal: SIGHUP, process: alertmanager }
 refusals: [Loading configuration file failed]
 holdsState: true

@@ -7,7 +7,10 @@ http:
   port: 9090
   path: /-/reload
   ifFlags: [--web.enable-lifecycle]
-  unlessFlags: [--web.listen-address, --web.config.file, --web.route-prefix, --web.external-url]
+  portFlags: [--web.listen-address]
+  prefixFlags: [--web.route-prefix, --web.external-url]
+  # This file can turn on TLS or a login.
+  unlessFlags: [--web.config.file]
 signal: { signal: SIGHUP, process: prometheus }
 refusals: [Error reloading config]
 holdsState: true

@@ -189,7 +189,7 @@ const CASES: readonly (readonly [title: string, given: Given, deliveries: string
   [
     'a single pod whose endpoint has moved',
     { workload: SINGLE_POD, app: prometheus('--web.enable-lifecycle', '--web.listen-address=:80') },
-    'Watch',
+    'Reload',
   ],
   ['a single pod that needs a signal', { workload: SINGLE_POD, app: NGINX }, 'Watch'],
   [

@@ -27,6 +27,10 @@ export type KnownProgram = {
 const RELOADER_NAME = /(?<!p)reload|(?<![a-z])watcher/;
 const RELOADER_ARGUMENT = /(?<!p)reload|inotify|(?<![a-z])watch(ed)?[-_]?(dir|file|path|config)/;
 const TEMPLATE_FILE = /(?<![\w./-])\/[\w./-]+\.(template|tmpl|tpl)\b/g;
+/** The sidecar calls the app on 127.0.0.1. */
+const LOOPBACK_ADDRESS = /^(?:(?:0\.0\.0\.0|\[::\]|127\.0\.0\.1|localhost)?:)?(\d+)$/;
+const URL_ORIGIN = /^https?:\/\/[^/]*/;
+const PLAIN_PATH = /^[\w./~-]{0,128}$/;
 
 /** The profiles of a class come first, and replace built-in ones of the same name. */
 export function profilesOfClass(
@@ -89,9 +93,23 @@ function findPaths(
 
 function findEndpoint({ http }: Profile, words: readonly string[]): KnownProgram['endpoint'] {
   if (http === undefined) return null;
-  const { port, path, ifFlags = [], unlessFlags = [] } = http;
+  const { ifFlags = [], unlessFlags = [], portFlags = [], prefixFlags = [] } = http;
   const isGiven = (flag: string) => words.includes(flag);
-  return ifFlags.every(isGiven) && !unlessFlags.some(isGiven) ? { port, path } : null;
+  if (!ifFlags.every(isGiven) || unlessFlags.some(isGiven)) return null;
+
+  const address = findFlagValue(portFlags, words) ?? String(http.port);
+  const port = Number(LOOPBACK_ADDRESS.exec(address)?.[1]);
+  const prefix = (findFlagValue(prefixFlags, words) ?? '').replace(URL_ORIGIN, '');
+  // A value such as `$(PORT)` is known only in the running container.
+  if (!(port >= 1 && port <= 65_535) || !PLAIN_PATH.test(prefix)) return null;
+  return { port, path: posix.join('/', prefix, '/').slice(0, -1) + http.path };
+}
+
+/** The value of the first of these flags that has one. */
+function findFlagValue(flags: readonly string[], words: readonly string[]): string | undefined {
+  const values = flags.flatMap((flag) => words.filter((_, i) => words[i - 1] === flag));
+  // After an empty value, the next word is another flag.
+  return values.find((value) => value !== '' && !value.startsWith('--'));
 }
 
 /** Whether the program has the source in a directory at, above or below one of its paths. */

@@ -1622,6 +1622,24 @@ spec:
                               minLength: 1
                               maxLength: 256
                             x-kubernetes-list-type: atomic
+                          portFlags:
+                            description: Flags whose value replaces port, such as 9091 or :9091. The first one that is set counts.
+                            type: array
+                            maxItems: 8
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                            x-kubernetes-list-type: atomic
+                          prefixFlags:
+                            description: Flags whose value goes before path. Of a URL, only the URL's path is used. The first one that is set counts.
+                            type: array
+                            maxItems: 8
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 256
+                            x-kubernetes-list-type: atomic
                       signal:
                         description: The program reloads on a signal. It is used only if the workload requests the Reload delivery.
                         type: object
