@@ -301,6 +301,7 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
       sources: [{ source: 'ConfigMap/web', rollouts: 1 }],
     }),
     usedMarks: fc.array(fc.stringMatching(/^[0-9a-f]{8}$/), { maxLength: 16 }),
+    started: fc.constantFrom(null, { stable: { revision: 'r1', specs: 'a' }, candidate: 'r2' }),
     isAtZero: fc.boolean(),
     actions: fc.array(
       plainRecord({

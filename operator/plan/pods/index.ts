@@ -1,5 +1,6 @@
 /** What does each pod run, and is it healthy? */
 
+export { provesStartAt } from './app-starts.ts';
 export {
   awaitsLogin,
   createAssignment,

@@ -60,6 +60,7 @@ import { acknowledgeAction } from './actions.ts';
 import { awaitReturn } from './await-return.ts';
 import { reportIdle } from './between-rollouts.ts';
 import { deriveReasons, withoutDerived } from './derived-reasons.ts';
+import { recordStarts, startTimes } from './first-start.ts';
 import { recordForFleet } from './fleet-record.ts';
 import { followsHandleAt } from './follow-handle.ts';
 import { followTarget, interruptsRollbackAt } from './follow-target.ts';
@@ -93,7 +94,8 @@ export function plan(situation: Situation): Plan {
   const answered = { ...advanced, lastAnswer: answer ?? advanced.lastAnswer };
   // The step may have been an abort, which allows the old image again. So the marks are renewed.
   const marked = markOldImagesGone(situation, answered);
-  const state = trackBacklog(before, markWithdrawn(before, recordSignals(before, marked)));
+  const tracked = trackBacklog(before, markWithdrawn(before, recordSignals(before, marked)));
+  const state = recordStarts(situation, tracked);
   const view = withState(before, state);
 
   const assignments = assignRevisions(view);
@@ -222,6 +224,7 @@ function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | nul
     interruptsRollbackAt(view),
     // The candidate has ended an outage for long enough to skip its bake.
     cureProvedAt(view, gates),
+    ...startTimes(view),
   ];
 }
 
