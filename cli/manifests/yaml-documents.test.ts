@@ -64,3 +64,42 @@ test('a string that kubectl would read as another type is printed in quotes', ()
     '"on":\n  - web\n  - 1\n  - true\n',
   );
 });
+
+const FENCE = 'remove the Markdown fence (```)';
+const SPACE = 'replace the no-break space with a plain space';
+const COMMENT = 'remove the comment, which JSON does not allow,';
+
+for (const [what, text, advice, line, column] of [
+  ['a fenced file', '```yaml\nkind: Pod\n```\n', FENCE, 1, 1],
+  ['a fenced file with CRLF', '```yaml\r\nkind: Pod\r\n```\r\n', FENCE, 1, 1],
+  ['an indented fence', '   ```\n   kind: Pod\n   ```\n', FENCE, 1, 1],
+  ['fenced JSON', '```json\n{ "kind": "Pod" }\n```\n', FENCE, 1, 1],
+  ['a closing fence below a README', 'a: |\n  ```sh\n  ls\n  ```\n```\n', FENCE, 5, 1],
+  ['a no-break space after a colon', 'apiVersion:\u00a0v1\nkind: Pod\n', SPACE, 1, 12],
+  ['a no-break space in an indent', 'a: "1\u00a0km"\nb:\n\u00a0 c: 1\n  d: 2\n', SPACE, 3, 1],
+  ['a no-break space in JSON', '{\n\u00a0 "a": {\u00a0"b": "c, d: [" }\n}', SPACE, 2, 1],
+  ['a comment above JSON', '// the shop\n{\n  "kind": "Pod"\n}\n', COMMENT, 1, 1],
+  ['a comment in JSON', '{\n  "a": "http://b", // why\n  "kind": "Pod"\n}', COMMENT, 2, 20],
+  ['a block comment in JSON', '{ "a": 1, /* why */ "kind": "Pod" }', COMMENT, 1, 11],
+  ['a comment after a number', '{\n  "replicas": 3 // three\n}', COMMENT, 2, 17],
+  ['a comment below JSON', '{ "kind": "Pod" }\n// the end\n', COMMENT, 2, 1],
+] as const)
+  test(`the error names ${what}`, () =>
+    assert.throws(() => parseManifests(text), {
+      message: `${advice} at line ${line}, column ${column}`,
+    }));
+
+for (const [what, text] of [
+  ['a fence in a README', 'a: |\n  ```sh\n  ls\n  ```\nb: c: d\n'],
+  ['a no-break space in a text', 'a: 1\u00a0km\nb: c: d\n'],
+  ['two slashes in a script', 'a: |\n  // why\nb: c: d\n'],
+] as const)
+  test(`${what} is not blamed for another typo`, () =>
+    assert.throws(() => parseManifests(text), /^Error: bad indentation of a mapping entry/));
+
+test('YAML that begins like JSON may have slashes in its values', () => {
+  assert.deepEqual(parseManifests(`{ "a": 'b // c', "d": /* } # why\n---\ne: |\n  // f\n`), [
+    { a: 'b // c', d: '/*' },
+    { e: '// f\n' },
+  ]);
+});

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { DEFAULT_SCHEMA, dump, FAILSAFE_SCHEMA } from 'js-yaml';
 import { isMap, isObject, parseJson } from '../../lib/text/json.ts';
-import { parseYaml, scalarType, UNKNOWN_TAGS } from '../../lib/text/yaml.ts';
+import { findMistakeIfJson, parseYaml, scalarType, UNKNOWN_TAGS } from '../../lib/text/yaml.ts';
 
 const TRUE = /^(?:[yY]|[yY]es|YES|[oO]n|ON|[tT]rue|TRUE)$/;
 const FALSE = /^(?:[nN]|[nN]o|NO|[oO]ff|OFF|[fF]alse|FALSE)$/;
@@ -64,6 +64,9 @@ export function parseManifests(
   { warn, keepsWords = false }: ParseOptions = {},
 ): readonly unknown[] {
   const { objects, end } = parseJsonObjects(text);
+  // YAML would take the comment in `"replicas": 3 // three` for a part of the value.
+  const mistake = end < text.trimEnd().length ? findMistakeIfJson(text) : null;
+  if (mistake !== null) throw new Error(mistake);
   // The blank lines keep the line numbers of errors right.
   const rest = text.slice(0, end).replaceAll(/[^\n]+/g, '') + text.slice(end);
   // For kubectl, a comment needs no blank after `---`.

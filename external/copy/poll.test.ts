@@ -285,6 +285,12 @@ const troubles: readonly [title: string, trouble: Trouble, reason: string, messa
   ],
   ['it is cut off', serveFile('{"limit": '), 'Unreadable', /invalid JSON/],
   [
+    'it has a Markdown fence',
+    serveFile('\n// a\n```json\n{}\n```'),
+    'Unreadable',
+    /invalid JSON for \S+: remove the Markdown fence \(```\) at line 3, column 1/,
+  ],
+  [
     'there is far more than before',
     serveFile(`"${'x'.repeat(950_000)}"`),
     'TooLarge',

@@ -3,7 +3,7 @@
 import stripJsonComments from 'strip-json-comments';
 import { z } from 'zod';
 import type { ResponseField, SERVERS } from '../../crds/external/servers.ts';
-import { atPath, parseJson } from '../../lib/text/json.ts';
+import { atPath, parseJson, withJsonMistake } from '../../lib/text/json.ts';
 import {
   contentRead,
   type Preset,
@@ -31,8 +31,10 @@ export const http: Preset<typeof SERVERS.http.schema> = (spec) => ({
     // The size comes first: parsing 2 MiB of brackets takes 60 MB.
     const tooLarge = refuseIfTooLarge(Buffer.byteLength(body));
     if (tooLarge !== null) return tooLarge;
-    if (spec.file.endsWith('.json') && parseJson(toPlainJson(body)) === undefined)
-      return refused('Unreadable', `the server returned invalid JSON for ${spec.file}`);
+    if (spec.file.endsWith('.json') && parseJson(toPlainJson(body)) === undefined) {
+      const message = `the server returned invalid JSON for ${spec.file}`;
+      return refused('Unreadable', withJsonMistake(message, stripJsonComments(body)));
+    }
     const { etag = null } = headers;
     const versionFields =
       spec.version === undefined

@@ -2,6 +2,7 @@
 
 import { CORE_SCHEMA } from 'js-yaml';
 import stripJsonComments from 'strip-json-comments';
+import { findJsonMistake } from '../text/paste-mistakes.ts';
 import { parseYaml, scalarType, UNKNOWN_TAGS } from '../text/yaml.ts';
 
 const JSON_KEY = /\.jsonc?$/i;
@@ -47,10 +48,18 @@ export type ConfigDocument = { readonly value: unknown; readonly number?: number
 
 /** Leaves out empty documents, unless the file has no other. Throws if the text is not valid. */
 export function parseDocuments(key: string, text: string): readonly ConfigDocument[] {
-  if (formatOf(key) === 'JSON')
-    return [{ value: JSON.parse(stripJsonComments(text, { trailingCommas: true })) }];
+  if (formatOf(key) === 'JSON') return [{ value: parseJsonWithComments(text) }];
   const documents = parseYaml(text, SCHEMA)
     .map((value, index) => ({ value, number: index + 1 }))
     .filter(({ value }) => value !== null);
   return documents.length > 1 ? documents : [{ value: documents[0]?.value ?? null }];
+}
+
+function parseJsonWithComments(text: string): unknown {
+  const json = stripJsonComments(text, { trailingCommas: true });
+  try {
+    return JSON.parse(json);
+  } catch (error) {
+    throw new Error(findJsonMistake(json) ?? (error as Error).message, { cause: error });
+  }
 }

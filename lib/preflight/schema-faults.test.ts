@@ -207,6 +207,11 @@ for (const [what, key, text, message] of [
   ['a .toml file', 'a.toml', 'rate = 5', /no \.toml file/],
   ['another format under any name', 'app.conf', 'rate 5;', /reads it as one string/],
   ['a repeated key', 'a.yaml', 'rate: 5\nrate: 6', /duplicated mapping key at line 2/],
+  ['fenced JSON', 'a.json', '```json\n{ "rate": 5 }\n```', /Markdown fence .* line 1, column 1/],
+  ['fenced YAML', 'a.yaml', '```yaml\nrate: 5\n```', /Markdown fence .* line 1, column 1/],
+  ['a no-break space', 'a.json', '// a\n{ "rate":\u00a05 }', /no-break space .* line 2, column 10/],
+  ['JSON with a comment of YAML', 'a.json', '# a\n{ "rate": 5 }', /the comment, .* line 1,/],
+  ['JSON with a comment under a YAML name', 'a.yaml', '// a\n{\n"rate": 5 }', /the comment, /],
   ['an open comment', 'a.json', '{ "rate": 5 } /* a', /not valid JSON/],
 ] as const)
   test(`${what} is held with its cause`, () => assert.match(check(key, text, RATE), message));

@@ -1,6 +1,7 @@
 /** Reads JSON that others wrote. No function here quotes the text, because it may have a Secret. */
 
 import type { z } from 'zod';
+import { findJsonMistake } from './paste-mistakes.ts';
 
 /** Returns undefined if the text is not JSON. The parser's own error would quote the text. */
 export function parseJson(text: string): unknown {
@@ -9,6 +10,12 @@ export function parseJson(text: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+/** Adds the cause to a message about invalid JSON, if the text has a well-known mistake. */
+export function withJsonMistake(message: string, text: string): string {
+  const mistake = findJsonMistake(text);
+  return mistake === null ? message : `${message}: ${mistake}`;
 }
 
 /** Whether a parsed value is an object or a list. */
@@ -37,7 +44,7 @@ export function parseJsonFlag<Schema extends z.ZodType>(
   text: string,
 ): z.output<Schema> {
   const json = parseJson(text);
-  if (json === undefined) throw new Error('is not valid JSON');
+  if (json === undefined) throw new Error(withJsonMistake('is not valid JSON', text));
   const parsed = schema.safeParse(json);
   if (parsed.success) return parsed.data;
   throw new Error(describeIssues(parsed.error));

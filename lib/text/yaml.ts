@@ -4,7 +4,14 @@
  */
 
 import { loadAll, type Schema, Type, YAMLException } from 'js-yaml';
-import { isObject } from './json.ts';
+import stripJsonComments from 'strip-json-comments';
+import { isObject, parseJson } from './json.ts';
+import {
+  describePosition,
+  findJsonMistake,
+  findYamlMistake,
+  NO_BREAK_SPACE,
+} from './paste-mistakes.ts';
 
 /** Aliases and merge keys may add this many values. Nine short lines can ask for a billion. */
 const MAX_ADDED_VALUES = 1_000_000;
@@ -43,29 +50,43 @@ export function parseYaml(
   return documents;
 }
 
+type LoadOptions = { readonly schema: Schema; readonly json: boolean };
+
 function load(
   text: string,
-  options: { readonly schema: Schema; readonly json: boolean },
+  options: LoadOptions,
   onRepeatedKey?: (message: string) => void,
 ): readonly unknown[] {
-  try {
-    return loadAll(text, null, { ...LIMITS, ...options });
-  } catch (error) {
-    if (!(error instanceof YAMLException)) throw error;
-    // The library's own message quotes the file.
-    const { reason, mark } = error;
-    const message = mark ? `${reason} at ${describePosition(text, mark.position)}` : reason;
-    if (!onRepeatedKey || reason !== 'duplicated mapping key')
-      throw new Error(message, { cause: error });
+  const loaded = tryLoad(text, options);
+  if (!(loaded instanceof YAMLException)) return loaded;
+  // The library's own message quotes the file, and its line may lie beyond the text.
+  const { reason, mark } = loaded;
+  const message = mark ? `${reason} at ${describePosition(text, mark.position)}` : reason;
+  if (onRepeatedKey && reason === 'duplicated mapping key') {
     onRepeatedKey(message);
     return load(text, { ...options, json: true });
   }
+  const findErrorOffset = (repaired: string) => {
+    const again = tryLoad(repaired, options);
+    return again instanceof YAMLException ? again.mark?.position : Number.POSITIVE_INFINITY;
+  };
+  const mistake = findMistakeIfJson(text) ?? findYamlMistake(text, mark?.position, findErrorOffset);
+  throw new Error(mistake ?? message, { cause: loaded });
 }
 
-/** The library's own line may lie beyond the text, because it adds a line break at the end. */
-function describePosition(text: string, offset: number): string {
-  const lines = text.slice(0, offset).split(/\r\n?|\n/);
-  return `line ${lines.length}, column ${(lines.at(-1)?.length ?? 0) + 1}`;
+function tryLoad(text: string, options: LoadOptions): readonly unknown[] | YAMLException {
+  try {
+    return loadAll(text, null, { ...LIMITS, ...options });
+  } catch (error) {
+    if (error instanceof YAMLException) return error;
+    throw error;
+  }
+}
+
+/** Returns advice if only comments or no-break spaces keep a text from being JSON, or null. */
+export function findMistakeIfJson(text: string): string | null {
+  const repaired = stripJsonComments(text).replaceAll(NO_BREAK_SPACE.pattern, ' ');
+  return isObject(parseJson(repaired)) ? findJsonMistake(text) : null;
 }
 
 /** An alias shares its anchor's object, so `counts` lets us visit each object only once. */

@@ -24,6 +24,7 @@ for (const [receivers, expected] of [
 test('an empty option means no receivers, and invalid JSON is rejected', () => {
   assert.deepEqual(parseMessages(''), { cluster: '', receivers: [] });
   assert.throws(() => parseMessages('{'), { message: 'is not valid JSON' });
+  assert.throws(() => parseMessages('{\u00a0}'), /is not valid JSON: replace the no-break space/);
 });
 
 test('an address is read from the mounted Secret and never appears in an error', async (t) => {

@@ -140,6 +140,10 @@ const invalidModelFiles: readonly (readonly [text: string, message: string])[] =
     '{"name":"fraud","version":"2","files":[{"path":"x","uri":"https://x/x"}]}',
     'model.json: sha256 of x must have 64 hex digits',
   ],
+  [
+    '\uFEFF\n{"name":"fraud", // new\n"version":"2"}',
+    'model.json is not valid JSON: remove the comment, which JSON does not allow, at line 2, column 18',
+  ],
   ['fraud 2', 'model.json must be a JSON object such as {"name": "fraud", "version": "2"}'],
   ['{"name":"../x","version":"2"}', 'model.json: name must be a model\'s name, such as "fraud"'],
   [

@@ -5,6 +5,7 @@
 
 import { parseQuantity } from '../../../crds/quantity.ts';
 import { isObject, parseJson } from '../../../lib/text/json.ts';
+import { findJsonMistake } from '../../../lib/text/paste-mistakes.ts';
 
 /** The content of `model.json`. */
 export type Model = {
@@ -49,6 +50,8 @@ export function isVersionOf(name: string, id: string): boolean {
 export function parseModel(text: string, key: string): Model {
   // `trim` also removes a BOM.
   const json = parseJson(text.trim());
+  const mistake = json === undefined ? findJsonMistake(text) : null;
+  if (mistake !== null) throw new Error(`${key} is not valid JSON: ${mistake}`);
   if (!isObject(json))
     throw new Error(`${key} must be a JSON object such as {"name": "fraud", "version": "2"}`);
   const { name, version, uri = null, files = [], memory = null } = json;
