@@ -23,6 +23,12 @@ test('doctor names a key that the app reads only at its start, until restartOn h
   assert.equal(warn(healthy, { startOnly: [FILE] }, { keys: ['main.*'] }), '');
 });
 
+test('no restart is advised for pods that hold state', () => {
+  const advice = warn({ ...rolling, memory: { harm: 'HoldsState' } }, { changed: [UNREAD] });
+  assert.match(advice, /its program holds state/);
+  assert.doesNotMatch(advice, /restart the pods|restartOn|=Restart/);
+});
+
 test('during a rollout, an unread file may still be polled', () =>
   assert.match(warn(rolling, { changed: [UNREAD] }), /^not confirmed: /));
 

@@ -2,6 +2,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isGenerated } from '../../lib/inject/claim.ts';
+import { adviseReload } from '../../lib/model/delivery.ts';
 import { type SourceKey, sayKeys } from '../../lib/model/file-names.ts';
 import { matchesRestartOn } from '../../lib/sources/key-patterns.ts';
 
@@ -11,7 +12,9 @@ type ChangedFile = NonNullable<NonNullable<ReloadPolicy['status']>['reads']>['ch
 export function describeUnread(policy: ReloadPolicy): string | null {
   const unread = policy.status?.reads?.changed.filter((it) => it.unread > 0) ?? [];
   if (unread.length === 0) return null;
-  return `not confirmed: the app has not read the new ${sayKeys(unread)}. If it reads that only at its start, nothing has tested the edit: revert it if a new pod fails, or else restart the pods. Also ${adviseRestarts(policy)}`;
+  const fact = `not confirmed: the app has not read the new ${sayKeys(unread)}`;
+  if (policy.status?.memory?.harm !== undefined) return `${fact}: ${adviseRemedy(policy)}`;
+  return `${fact}. If it reads that only at its start, nothing has tested the edit: revert it if a new pod fails, or else restart the pods. Also ${adviseRemedy(policy)}`;
 }
 
 /** Such as `app.conf of ConfigMap web: read by 2 pods, not read by 1`. */
@@ -53,7 +56,7 @@ export function warnOfReads(policy: ReloadPolicy): readonly string[] {
   const missed = listStartOnly(policy).filter((it) => !matchesRestartOn(restartOn, it));
   return [
     missed.length > 0
-      ? `the app read ${sayKeys(missed)} at its start, and not after a reload: ${adviseRestarts(policy)}`
+      ? `the app read ${sayKeys(missed)} at its start, and not after a reload: ${adviseRemedy(policy)}`
       : describeUnread(policy),
     unwatched > 0
       ? `${unwatched} of its sidecars cannot see which files the app reads, because inotify is missing or used up: check fs.inotify.max_user_instances and max_user_watches on their nodes`
@@ -61,8 +64,10 @@ export function warnOfReads(policy: ReloadPolicy): readonly string[] {
   ].filter((it) => it !== null);
 }
 
-/** The operator would overwrite an edit of a generated policy. */
-function adviseRestarts(policy: ReloadPolicy): string {
+function adviseRemedy(policy: ReloadPolicy): string {
+  const harm = policy.status?.memory?.harm;
+  if (harm !== undefined) return adviseReload(harm);
+  // The operator would overwrite an edit of a generated policy.
   return isGenerated(policy)
     ? 'annotate the workload with fleetreload.dev/delivery=Restart'
     : 'list such keys in handle.restartOn.keys';

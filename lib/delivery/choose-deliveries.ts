@@ -45,6 +45,7 @@ export type DeliveryInput = {
     | 'surge'
     | 'isOnDelete'
     | 'hasWritableClaim'
+    | 'localData'
     | 'ownPace'
     | 'isOtherOwner'
     | 'needsAllPods'
@@ -244,7 +245,7 @@ export function harmOfReplacing(
   // More replicas prove nothing: each pod may have data that the others lack.
   // Other projects have StatefulSets too, such as `StatefulSet.apps.kruise.io`.
   if (workload.owner.kind.split('.')[0] === 'StatefulSet') return 'StatefulSet';
-  return holdsState ? 'HoldsState' : null;
+  return holdsState ? 'HoldsState' : (workload.localData ?? null);
 }
 
 /** A missing Secret is often a certificate that has yet to be issued. */

@@ -60,6 +60,30 @@ for (const [kind, app, spec, harm] of [
     }
   });
 
+const withEmptyDir = (mountPath: string) => ({
+  spec: {
+    initContainers: [{ name: 'init', volumeMounts: [{ name: 'own', mountPath: '/out' }] }],
+    containers: [{ name: 'app', ...VARIABLES, volumeMounts: [{ name: 'own', mountPath }] }],
+    volumes: [{ name: 'own', emptyDir: {} }],
+  },
+});
+
+for (const [template, expected] of [
+  [withEmptyDir('/var/lib/postgresql/data'), ['DataInEmptyDir', 'NextStart', 'Live']],
+  [withEmptyDir('/etc/app'), [null, 'Restart', 'Restart']],
+  [
+    {
+      ...withEmptyDir('/tmp'),
+      metadata: { annotations: { 'karpenter.sh/do-not-disrupt': 'true' } },
+    },
+    ['NotEvictable', 'NextStart', 'Live'],
+  ],
+] as const)
+  test(`the template of an unknown program decides: ${expected[0] ?? 'no state is known'}`, () => {
+    const input = { ...inputOf('Deployment', {}, { template }), shape: readConfigShape(template) };
+    assert.deepEqual(say(chooseDeliveries(input)), expected);
+  });
+
 test('workloads that hold no state need no deliveries', () => {
   const workloads = [inputOf('Deployment', MOUNTED), inputOf('DaemonSet', MOUNTED, surging(1))];
   assert.equal(chooseWithoutHandle(workloads), null);

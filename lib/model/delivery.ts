@@ -18,6 +18,8 @@ export const HARMS = {
   OnlyPodHoldsState: 'its only pod holds state',
   StatefulSet: 'it is a StatefulSet',
   HoldsState: 'its program holds state',
+  DataInEmptyDir: 'its pods may keep data in an emptyDir or an ephemeral volume',
+  NotEvictable: 'its pods are marked with safe-to-evict "false" or do-not-disrupt',
   NoneUnavailable: 'it has maxUnavailable 0, and we cannot add a pod to it',
   OtherOwner: 'only their own controller may replace its pods',
   NextStartAsked: 'its annotation asks for NextStart',
@@ -46,7 +48,7 @@ export const DELIVERY_REASONS = {
   ReloaderAnnotation: 'it asks Reloader for a restart',
   Certificate: 'the kubelet keeps certificates and renewed files up to date',
   KeepsChanging: 'the source changed faster than it could roll out',
-  Replaceable: 'its pods can be replaced without harm',
+  Replaceable: 'no state is known in its pods',
   ReadAtStart: 'the next pod reads the source, and edits of other sources must not wait for that',
   SecretAtStart:
     'its pods are not replaced for edits, and a pin would keep an old value when a container restarts',
@@ -75,6 +77,11 @@ export function needsSidecar({ delivery }: Pick<SourceDelivery, 'delivery'>): bo
 /** `source` has the reason `KeepsChanging`. */
 export function sayHowToUndoLive(source: string): string {
   return `to roll out ${source} in waves again, add ${source}=Restart to the workload's annotation fleetreload.dev/delivery, and run kubectl reload pin`;
+}
+
+/** What to do about a file that the app has not read, if its pods are not safe to replace. */
+export function adviseReload(harm: string): string {
+  return `a restart could do harm, because ${sayDeliveryReason(harm)}. Tell the app to reload. For later edits, annotate the workload with fleetreload.dev/delivery=Reload if its profile has a signal, or write a policy with a handle that reloads`;
 }
 
 /** Returns the text for a code. An unknown code, as from a newer operator, is returned as it is. */

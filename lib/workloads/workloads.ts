@@ -25,6 +25,7 @@ import {
   readArgoFields,
   readMaxUnavailable,
 } from './argo-rollouts.ts';
+import { findLocalData, type LocalData } from './local-data.ts';
 import {
   boundLabels,
   controllerUid,
@@ -75,6 +76,7 @@ export type Workload = Pick<
   /** We know the workload only by its pods: see lib/policy/other-owners.ts. */
   readonly isOtherOwner?: true;
   readonly hasWritableClaim?: true;
+  readonly localData?: LocalData;
   /** Of a DaemonSet: its pods belong on a node that matches one of these. */
   readonly nodes?: readonly NodeSelector[];
   /** Of a DaemonSet: how many nodes have a pod, although they do not count in `wanted`. */
@@ -216,13 +218,15 @@ function readPodCreation(
 function readPodTemplate(
   kind: WorkloadKind,
   template: PodTemplate | undefined,
-): Pick<Workload, 'hasWritableClaim' | 'nodes' | 'hasSidecar'> {
+): Pick<Workload, 'hasWritableClaim' | 'localData' | 'nodes' | 'hasSidecar'> {
   const podSpec = template?.spec ?? {};
   const hasSidecar = podSpec.initContainers?.some(
     (it) => it.name === SIDECAR_CONTAINER && isSidecarContainer(it),
   );
+  const localData = findLocalData(template);
   return {
     ...(hasWritableClaim(podSpec) && { hasWritableClaim: true }),
+    ...(localData !== null && { localData }),
     ...(kind === 'DaemonSet' && { nodes: nodeSelectors(podSpec) }),
     ...(hasSidecar && { hasSidecar }),
   };

@@ -77,6 +77,6 @@ function createTemplate(fields: object = {}) {
     volumeMounts: [...app.volumeMounts, { name: 'www', mountPath: '/www' }],
     ...fields,
   }));
-  const volumes = [...spec.volumes, { name: 'www', emptyDir: {} }];
+  const volumes = [...spec.volumes, { name: 'www', emptyDir: { medium: 'Memory' } }];
   return { metadata, spec: { ...spec, terminationGracePeriodSeconds: 1, containers, volumes } };
 }

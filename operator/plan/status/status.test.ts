@@ -600,6 +600,10 @@ test('an unread edit is the suspect if a new pod crashes, and no restart is advi
   }));
   const situation = { pods } as unknown as Situation;
   assert.match(judge(['pinned', 'pinned'], { situation }).message, /restart them/);
+  const withState = { ...situation, isGenerated: true, harm: 'HoldsState' } as const;
+  const advice = judge(['pinned', 'pinned'], { situation: withState }).message;
+  assert.match(advice, /delivery=Reload/);
+  assert.doesNotMatch(advice, /restart them|=Restart/);
 
   const ready = pods.map(({ uid, name }) => {
     return { uid, name, bornAt: 0, readySince: 1, unreadySince: null, containers: [] };

@@ -234,7 +234,7 @@ story(
     // start.
     const script = `const check = () => config === '2' && fs.existsSync('/data/peak') && process.exit(137); check();
     http.createServer(({ url }, response) => { if (url === '/peak') fs.writeFileSync('/data/peak', ''); response.end(config, check); }).listen(8080);`;
-    const data = { name: 'data', emptyDir: {} };
+    const data = { name: 'data', emptyDir: { medium: 'Memory' } };
     const testApp = await createStartingWorkload(
       namespace,
       { replicas: 2, workload: workloadRunning(script, [data]) },

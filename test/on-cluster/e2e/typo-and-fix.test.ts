@@ -98,6 +98,6 @@ function createTemplate() {
       volumeMounts: [...app.volumeMounts, { name: 'www', mountPath: '/www' }],
     },
   ]);
-  const volumes = [...spec.volumes, { name: 'www', emptyDir: {} }];
+  const volumes = [...spec.volumes, { name: 'www', emptyDir: { medium: 'Memory' } }];
   return { metadata, spec: { ...spec, containers, volumes } };
 }
