@@ -33,13 +33,12 @@ test('every policy in the examples and the docs is safe to copy', () => {
 
 function findRisks({ waves = [], handle, maxUnavailable = 1 }: Spec): readonly string[] {
   const bakesMs = waves.map(({ bake = SAFE_BAKE }) => millis(bake));
-  const [firstBakeMs = Infinity] = bakesMs;
+
   const timeout = handle?.timeout ?? handle?.restart?.timeout ?? SAFE_TIMEOUT;
   const takesManyPods =
     typeof maxUnavailable === 'number' ? maxUnavailable > 1 : parseInt(maxUnavailable) > 25;
   return [
-    firstBakeMs < millis(SAFE_BAKE) && `the first bake is under ${SAFE_BAKE}`,
-    bakesMs.includes(0) && 'a wave has no bake',
+    bakesMs.some((ms) => ms < millis(SAFE_BAKE)) && `a bake is under ${SAFE_BAKE}`,
     millis(timeout) < millis(SAFE_TIMEOUT) && `the timeout is under ${SAFE_TIMEOUT}`,
     takesManyPods && 'maxUnavailable is over one pod or 25%',
   ].filter((risk) => risk !== false);

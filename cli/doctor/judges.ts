@@ -48,7 +48,7 @@ export function listJudges(
 
 function sayErrorSources(seen: SeenSignals | null, replicas: number) {
   // A single replica may have no peer, and is then compared only with its own earlier errors.
-  const errors = replicas === 1 ? 'gross errors' : 'errors';
+  const errors = replicas === 1 ? 'severe errors' : 'errors';
   if (seen === null) return [`${errors} (not tried yet)`];
   const names = seen.sources.map((source) => SOURCE_NAMES[source] ?? source);
   return names.length === 0 ? [] : [`${errors} (${names.join(', ')})`];

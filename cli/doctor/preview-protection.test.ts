@@ -33,7 +33,7 @@ test("the manifests are enough to show each source's delivery, checks and protec
     row?.deliveries.map(({ delivery }) => delivery),
     ['Watch', 'Live'],
   );
-  assert.deepEqual(row.judgedBy, ['crashes', 'gross errors (not tried yet)', 'refusal gate']);
+  assert.deepEqual(row.judgedBy, ['crashes', 'severe errors (not tried yet)', 'refusal gate']);
   assert.match(row.gap?.message ?? '', /Secret\/tls/);
 });
 

@@ -1,4 +1,4 @@
-/** One such pod used to take 23 s of each replica's CPU for each event, also without the label. */
+/** A pod with a huge spec must not keep the operator busy, with or without the label. */
 
 import assert from 'node:assert/strict';
 import { aHeavyPodSpec, many } from '../../../lib/workloads/testing/large-pod.ts';

@@ -122,7 +122,7 @@ story(
     );
     assert.equal(
       rows.match(
-        / 1\/1 +readiness, gross errors \(not tried yet\) +blind [^;\n]* 30s, or add an http gate if the app serves HTTP: kubectl reload init [^;\n]*$/gm,
+        / 1\/1 +readiness, severe errors \(not tried yet\) +blind [^;\n]* 30s, or add an http gate if the app serves HTTP: kubectl reload init [^;\n]*$/gm,
       )?.length,
       9,
     );
