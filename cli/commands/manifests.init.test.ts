@@ -9,7 +9,8 @@ import type { Kube } from '../../lib/kube/client.ts';
 import type { SourceKey } from '../../lib/model/file-names.ts';
 import { BINDING_CLASS_LABEL, CLASS_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import type { RawWorkload } from '../../lib/workloads/workloads.ts';
-import { NO_SURROUNDINGS, readSurroundings } from '../preview/label.ts';
+import { readSurroundings } from '../manifests/surroundings.ts';
+import { NO_SURROUNDINGS } from '../testing/objects.ts';
 import { proposePolicy } from './manifests.ts';
 
 type Spec = {

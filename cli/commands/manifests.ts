@@ -23,14 +23,10 @@ import {
   runOnManifests,
 } from '../manifests/files.ts';
 import { lintFiles } from '../manifests/lint.ts';
+import { readSurroundings, type Surroundings } from '../manifests/surroundings.ts';
 import { printYaml } from '../manifests/yaml-documents.ts';
 import { type AnnotatedObject, migrateObjects, readNamespace } from '../migrate/migrate.ts';
-import {
-  type LabelPreview,
-  previewLabel,
-  readSurroundings,
-  type Surroundings,
-} from '../preview/label.ts';
+import { type LabelPreview, previewLabel } from '../preview/label.ts';
 import { type ProposedCommand, proposeBlanks, proposeCommand } from '../preview/reload-commands.ts';
 import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { filesOrClusterCommand, offlineCommand } from './command.ts';
@@ -96,7 +92,8 @@ export const init = filesOrClusterCommand<InitOptions>(
       const names = parseWorkload(typed).map(({ kind, name }) => `${kind} ${name}`);
       return refused(`there is no ${names.join(' or ')} in the namespace ${namespace}`);
     }
-    const surroundings = await readSurroundings(cluster, namespace);
+    // The printed policy must also cover a Secret that is created later.
+    const surroundings = { ...(await readSurroundings(cluster, namespace)), hasAllSecrets: false };
     const startOnly = await readStartOnly(cluster, workload.kind, workload);
     return proposePolicy(workload.kind, workload, surroundings, options.httpGate, startOnly);
   },

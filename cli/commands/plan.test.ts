@@ -11,6 +11,7 @@ import { type PlanFacts, renderPlan } from './render-plan.ts';
 
 const FACTS: PlanFacts = {
   policy: aPolicy(healthy),
+  deliveries: [],
   specDiff: '',
   pods: { total: 10, managed: 10 },
   freeze: null,

@@ -10,6 +10,7 @@ import { compareWithStable } from '../../lib/preflight/content-faults.ts';
 import { buildSchemaInput, faultsBySchema } from '../../lib/preflight/schema-faults.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import {
@@ -62,7 +63,7 @@ export const plan = clusterCommand<Options>(
   },
   async ({ cluster: defaultCluster, args: [name], options, screen }) => {
     const proposal = await readProposal(defaultCluster, { name, ...options });
-    const { policy, policyInCluster, edits } = proposal;
+    const { policy, policyInCluster, edits, deliveries } = proposal;
     // A policy from a file may name another namespace than the kubeconfig's context.
     const cluster = { ...defaultCluster, namespace: policy.metadata.namespace };
     const [pods, freeze, policies, reloads] = await Promise.all([
@@ -76,7 +77,12 @@ export const plan = clusterCommand<Options>(
     // `forbiddenSources` are the sources that the user may not read. Its keys are such as
     // `Secret web`.
     const comparison = await readComparison(cluster, policy, stableSources, edits);
-    const { stableContents, proposedContents, forbiddenSources } = comparison;
+    const { forbiddenSources } = comparison;
+    // A Live source is in no revision, and preflight does not see it.
+    const live = deliveries.filter(({ delivery }) => delivery === 'Live').map((it) => it.source);
+    const isRolledOut = (content: SourceContent) => !live.includes(keyOfSource(content));
+    const stableContents = comparison.stableContents.filter(isRolledOut);
+    const proposedContents = comparison.proposedContents.filter(isRolledOut);
     const managed = pods.filter(managedBy(policy));
     const { jsonSchema, command } = policy.spec.preflight;
     if (options.check && command === undefined)
@@ -98,6 +104,7 @@ export const plan = clusterCommand<Options>(
       preflightFailure === null ? [] : [`preflight would block this edit: ${preflightFailure}`];
     const text = renderPlan({
       policy,
+      deliveries,
       specDiff:
         policyInCluster &&
         renderChanges([specAsFile(policyInCluster)], [specAsFile(policy)], screen.paint),

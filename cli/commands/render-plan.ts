@@ -7,6 +7,8 @@ import { timeOf } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
+import type { PolicyDelivery } from '../../lib/delivery/policy-deliveries.ts';
+import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { toPlannerPolicy, windowOf } from '../../lib/policy/planned-policy.ts';
 import { allowedUnavailable, countReached } from '../../operator/plan/pods/index.ts';
@@ -16,6 +18,7 @@ import { formatDuration, joinLines, renderTable } from '../show/screen.ts';
 /** All that `renderPlan` prints. */
 export type PlanFacts = {
   readonly policy: ReloadPolicy;
+  readonly deliveries: readonly PolicyDelivery[];
   /** The message of the freeze, or null if the namespace is not frozen. */
   readonly freeze: string | null;
   /** The quarantine message of this content, or null if the content is not in quarantine. */
@@ -42,8 +45,26 @@ export type PlanFacts = {
 const EXTENDED_BAKE =
   'A bake is extended until the readiness probes of reloaded pods have had time to fail.';
 
-/** The planner's own functions compute the sizes of the waves. */
+const WITHOUT_WAVES: Partial<Record<Delivery, string>> = {
+  Live: 'Its edits get no waves and no checks.',
+  NextStart: 'Running pods do not get its edits.',
+};
+
 export function renderPlan(facts: PlanFacts): string {
+  const { deliveries, specDiff } = facts;
+  const exceptions = deliveries.flatMap(({ source, delivery, reason }) => {
+    const effect = WITHOUT_WAVES[delivery];
+    const why = reason === null ? 'the policy says so' : sayDeliveryReason(reason);
+    return effect === undefined ? [] : `${source} is ${delivery}, because ${why}. ${effect}\n`;
+  });
+  const isAllLive =
+    deliveries.length > 0 && deliveries.every(({ delivery }) => delivery === 'Live');
+  const rollout = isAllLive ? (specDiff ?? '') : renderRollout(facts);
+  return [rollout, exceptions.join('')].filter((it) => it !== '').join('\n');
+}
+
+/** The planner's own functions compute the sizes of the waves. */
+function renderRollout(facts: PlanFacts): string {
   const { policy, specDiff, pods, sourceDiff, forbiddenSources, reloads } = facts;
   const { name } = policy.metadata;
   const hasNoSourceChange = sourceDiff === '' && forbiddenSources.size === 0 && specDiff !== null;

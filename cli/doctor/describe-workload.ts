@@ -1,13 +1,11 @@
 /** Makes the row of a workload: its protected pods, its deliveries, and what is broken now. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { type Source, sourcesOfPolicy } from '../../crds/source.ts';
-import { hasReason, isGenerated, readsLive, takesNoPods } from '../../lib/inject/claim.ts';
-import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
+import { readDeliveries } from '../../lib/delivery/policy-deliveries.ts';
+import { hasReason, readsLive, takesNoPods } from '../../lib/inject/claim.ts';
+import { sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { hasUnusableHandle, indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
-import { findSource } from '../../lib/sources/content.ts';
 import { isPin } from '../../lib/sources/revisions.ts';
-import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { lacksReadinessProbe } from '../../lib/workloads/pod-config.ts';
 import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
@@ -19,7 +17,8 @@ import {
 import { findUnlistedSources, warnOfUnconfirmed } from '../cluster/objects.ts';
 import { isReady } from '../cluster/pods.ts';
 import { formatWorkload, type NamedWorkload } from '../cluster/workloads.ts';
-import { previewLabel, type Surroundings } from '../preview/label.ts';
+import { collectInput, type Surroundings } from '../manifests/surroundings.ts';
+import { previewLabel } from '../preview/label.ts';
 import { findFleetPlace } from '../show/change-progress.ts';
 import { findBlindness, listJudges } from './judges.ts';
 import { explainUnexamined, nameOtherWorkload } from './other-workloads.ts';
@@ -35,6 +34,8 @@ export function readWorkload(kind: WorkloadKind, raw: RawWorkload) {
     template: raw.spec?.template as PodManifest,
     limits,
     wanted: limits.wanted,
+    inputIn: (className: string, surroundings: Surroundings) =>
+      collectInput(kind, raw, className, surroundings),
     previewIn: (surroundings: Surroundings) =>
       workload.isOptedOut ? undefined : previewLabel(kind, raw, surroundings),
   };
@@ -46,7 +47,11 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
   const deliveries = describeDeliveries(state);
   const isAllLive =
     deliveries.length > 0 && deliveries.every(({ delivery }) => delivery === 'Live');
-  const judging = preview?.policy && !isAllLive ? [preview.policy] : enforcing;
+  const judging = isAllLive
+    ? []
+    : preview?.policy
+      ? [preview.policy].filter(isEnforcing)
+      : enforcing;
   const name = formatWorkload(workload.ref.kind, workload.ref.name);
   return {
     namespace,
@@ -182,29 +187,25 @@ export function findProblem(
 function describeDeliveries({
   preview,
   policies,
-}: Pick<WorkloadState, 'preview' | 'policies'>): ProtectionRow['deliveries'] {
-  const chosen =
-    preview?.deliveries.sources ??
-    policies
-      .flatMap(({ status }) => status?.deliveries ?? [])
-      .map((it) => ({ ...it, source: keyOfSource(it) }));
-  const handWritten = policies.filter((it) => !isGenerated(it) && !takesNoPods(it));
-  return [
-    ...chosen.map(({ source, delivery, reason }) =>
-      preview?.sidecarRefusal
+  written,
+  workload,
+}: Pick<WorkloadState, 'preview' | 'policies' | 'written'> &
+  Partial<Pick<WorkloadState, 'workload'>>): ProtectionRow['deliveries'] {
+  if (preview !== undefined)
+    return preview.deliveries.sources.map(({ source, delivery, reason }) =>
+      preview.sidecarRefusal
         ? { source, delivery: 'Live', why: preview.sidecarRefusal }
         : { source, delivery, why: sayDeliveryReason(reason) },
+    );
+  return policies.flatMap((policy) =>
+    (written?.get(policy)?.sources ?? readDeliveries(policy, workload?.shape.uses)).map(
+      ({ source, delivery, reason }) => ({
+        source,
+        delivery,
+        why: reason === null ? `policy ${policy.metadata.name} says so` : sayDeliveryReason(reason),
+      }),
     ),
-    ...handWritten.flatMap((policy) =>
-      sourcesOfPolicy(policy)
-        .filter((it) => !findSource(policy.status?.deliveries, it))
-        .map((source) => ({
-          source: keyOfSource(source),
-          delivery: deliveryByHandle(policy, source),
-          why: `policy ${policy.metadata.name} says so`,
-        })),
-    ),
-  ];
+  );
 }
 
 /**
@@ -221,10 +222,4 @@ function describeAdditions(pods: readonly Pod[], listed: ProtectionRow['deliveri
     ...[...sources].filter(isUnlisted).map((source) => ({ source, delivery: 'Live', why })),
     ...[...containers].map((name) => ({ source: `container/${name}`, delivery: 'None', why })),
   ];
-}
-
-function deliveryByHandle({ spec: { handle } }: ReloadPolicy, source: Source): Delivery {
-  if (source.live) return 'Live';
-  if (handle.restart || handle.restartOn?.sources?.includes(keyOfSource(source))) return 'Restart';
-  return handle.fileWatch ? 'Watch' : 'Reload';
 }

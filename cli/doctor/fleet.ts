@@ -9,7 +9,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { getNamespace } from '../cluster/operators.ts';
 import { readNamespaces } from '../cluster/service-state.ts';
-import { findSurroundings, listClasses } from '../preview/label.ts';
+import { lookUpClasses } from '../manifests/surroundings.ts';
 import { type Finding, passed, undecided } from './checks.ts';
 
 /** A user who may not list all policies learns only about the own namespace. */
@@ -18,7 +18,7 @@ export async function checkFleet(cluster: Cluster): Promise<readonly Finding[]> 
   const own = await getNamespace(cluster, cluster.namespace).catch(ifUnreadable);
   const labels = readFleetLabels(own?.metadata.labels);
   if (labels.name === '') return [];
-  const { classOf } = findSurroundings(await listClasses(cluster));
+  const classOf = await lookUpClasses(cluster);
   // The check of each policy reports a class that cannot be used.
   const listed = readMembership(labels, classOf)?.rules?.sources ?? [];
   if (listed.length === 0) return [];

@@ -6,8 +6,14 @@ import { indexPolicies } from '../../lib/policy/protection.ts';
 import { describeIssues } from '../../lib/text/json.ts';
 import { WORKLOADS } from '../../lib/workloads/workloads.ts';
 import { formatWorkload, type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
-import { hasMetadata, parsePolicies, sameNamespace } from '../manifests/files.ts';
-import { type AnyObject, findSurroundings, type LabelPreview } from '../preview/label.ts';
+import { hasMetadata, sameNamespace } from '../manifests/files.ts';
+import {
+  pickWorkloads,
+  previewWritten,
+  readWrittenPolicies,
+} from '../manifests/preview-written.ts';
+import { type AnyObject, indexSurroundings } from '../manifests/surroundings.ts';
+import type { LabelPreview } from '../preview/label.ts';
 import { Misuse } from '../terminal/outcome.ts';
 import {
   describeUnexamined,
@@ -23,8 +29,11 @@ import { findApiReads } from './workload-gaps.ts';
 /** The rows for rendered manifests, as if they were applied to a namespace with the label. */
 export function previewProtection(manifests: readonly unknown[]): readonly ProtectionRow[] {
   const objects = manifests.filter(hasMetadata) as AnyObject[];
-  const surroundings = findSurroundings(objects);
-  const policiesOf = indexPolicies(parsePolicies(objects));
+  const surroundingsIn = indexSurroundings(objects);
+  const { classOf } = surroundingsIn();
+  const inFiles = readWrittenPolicies(objects, classOf);
+  const policiesOf = indexPolicies(inFiles.map(({ policy }) => policy));
+  const previews = previewWritten(inFiles, pickWorkloads(objects), surroundingsIn);
 
   return objects.flatMap((written) => {
     if (JOB_KINDS.includes(written.kind ?? '')) return describeJob(written);
@@ -36,7 +45,7 @@ export function previewProtection(manifests: readonly unknown[]): readonly Prote
         ? describeUnexamined(namespace, formatWorkload(object.kind, name), object)
         : [];
     checkWorkload(object);
-    const found = { ...readWorkload(kind, object), classOf: surroundings.classOf };
+    const found = { ...readWorkload(kind, object), classOf, written: previews };
     const { workload } = found;
     if (!workload.readsConfig && findApiReads({ ...found, policies: [] }).length === 0) return [];
 
@@ -44,9 +53,11 @@ export function previewProtection(manifests: readonly unknown[]): readonly Prote
       sameNamespace(it, object.metadata.namespace),
     );
     const needsPreview = workload.readsConfig && policies.length === 0;
-    const preview = needsPreview ? found.previewIn(surroundings) : undefined;
+    const preview = needsPreview ? found.previewIn(surroundingsIn(namespace)) : undefined;
     const row = describeWorkload({ ...found, namespaceLabels: null, policies, pods: [], preview });
-    return { ...row, problem: null, gap: findGapInManifest(row, preview) };
+    const chosen = preview ? [preview.deliveries] : policies.map((it) => previews.get(it));
+    const mistake = chosen.find((it) => it?.mistake)?.mistake ?? null;
+    return { ...row, problem: null, gap: findGapInManifest(row, preview, mistake) };
   });
 }
 
@@ -74,11 +85,13 @@ function checkWorkload(object: NamedWorkload): void {
 function findGapInManifest(
   { gap, deliveries }: ProtectionRow,
   preview: LabelPreview | undefined,
+  mistake: string | null,
 ): ProtectionRow['gap'] {
   if (gap?.isChosen) return { ...gap, command: '' };
+  if (preview?.policy?.spec.mode === 'Observe')
+    return { message: 'its policy only observes', command: '', isChosen: true };
   const live = deliveries.filter(({ delivery }) => delivery === 'Live').map(({ source }) => source);
   const message =
-    preview?.deliveries.mistake ??
-    (live.length > 0 ? `nothing stops a bad edit of ${live.join(', ')}` : null);
+    mistake ?? (live.length > 0 ? `nothing stops a bad edit of ${live.join(', ')}` : null);
   return message === null ? null : { message, command: '' };
 }

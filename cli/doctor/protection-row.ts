@@ -8,6 +8,7 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import type { PolicyDeliveries } from '../../lib/delivery/policy-deliveries.ts';
 import type { Labels } from '../../lib/kube/client.ts';
 import type { Protectable } from '../../lib/policy/protection.ts';
 import type { ClassLookup } from '../../lib/policy/read-policy.ts';
@@ -71,5 +72,7 @@ export type WorkloadState = {
   readonly wanted: number;
   /** What the label would do. Set only for a workload without a policy. */
   readonly preview?: LabelPreview | undefined;
+  /** What the policies from files would do. */
+  readonly written?: ReadonlyMap<ReloadPolicy, PolicyDeliveries>;
   readonly classOf: ClassLookup;
 };

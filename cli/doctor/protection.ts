@@ -13,12 +13,7 @@ import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { createNamespaceLookup, listExcludedNamespaces } from '../cluster/operators.ts';
 import { listWorkloads } from '../cluster/workloads.ts';
-import {
-  findSurroundings,
-  listClasses,
-  readSurroundings,
-  type Surroundings,
-} from '../preview/label.ts';
+import { lookUpClasses, readSurroundings, type Surroundings } from '../manifests/surroundings.ts';
 import { type Finding, runCheck, undecided } from './checks.ts';
 import {
   describeOtherWorkloads,
@@ -52,7 +47,7 @@ export async function readProtection(
     listExcludedNamespaces(cluster),
   ]);
   const workloads = allWorkloads.filter(hasTemplate).map((it) => readWorkload(it.kind, it));
-  const { classOf } = findSurroundings(await listClasses(cluster));
+  const classOf = await lookUpClasses(cluster);
   const canBeProtected = ({ namespace }: { readonly namespace: string }) =>
     !excluded.has(namespace);
 

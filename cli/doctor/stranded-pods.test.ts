@@ -5,8 +5,7 @@ import { test } from 'node:test';
 import { GENERATED_LABEL } from '../../lib/workloads/pod-marks.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { NO_SURROUNDINGS } from '../preview/label.ts';
-import { aPolicy, healthy, STABLE } from '../testing/objects.ts';
+import { aPolicy, healthy, NO_SURROUNDINGS, STABLE } from '../testing/objects.ts';
 import { readWorkload } from './describe-workload.ts';
 import { findStrandedPods } from './stranded-pods.ts';
 

@@ -6,7 +6,11 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { parseSourceKey } from '../../crds/source.ts';
-import { type Deliveries, harmOfReplacing } from '../../lib/delivery/choose-deliveries.ts';
+import {
+  type Deliveries,
+  type DeliveryInput,
+  harmOfReplacing,
+} from '../../lib/delivery/choose-deliveries.ts';
 import { profilesOfClass, recognizePrograms } from '../../lib/delivery/recognize-programs.ts';
 import { chooseWithoutHandle } from '../../lib/delivery/written-deliveries.ts';
 import { alwaysReplacesPods, isGenerated, takesNoPods } from '../../lib/inject/claim.ts';
@@ -19,7 +23,8 @@ import { DELIVERY_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import type { Workload } from '../../lib/workloads/workloads.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { formatWorkload } from '../cluster/workloads.ts';
-import type { LabelPreview, Surroundings } from '../preview/label.ts';
+import type { Surroundings } from '../manifests/surroundings.ts';
+import type { LabelPreview } from '../preview/label.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
 import { gapIn } from './workload-gaps.ts';
 
@@ -28,6 +33,7 @@ type PinnedWorkload = Pick<
   'namespace' | 'workload' | 'policies' | 'pods' | 'classOf'
 > & {
   readonly limits: Workload;
+  readonly inputIn: (className: string, surroundings: Surroundings) => DeliveryInput;
   readonly previewIn: (surroundings: Surroundings) => LabelPreview | undefined;
 };
 
@@ -55,8 +61,9 @@ export async function findStrandedPods(
       policiesAt(namespace, policy.metadata.name),
     );
     if (stored === null || stored.spec.handle !== undefined) return null;
-    const { categories } = await readSurroundings();
-    next = chooseWithoutHandle([{ workload: limits, shape: workload.shape, profiles, categories }]);
+    next = chooseWithoutHandle([
+      state.inputIn(policy.spec.className ?? '', await readSurroundings()),
+    ]);
   }
   const sources = listChangedSources(policy, next?.sources ?? []);
   const names = pinned

@@ -10,6 +10,7 @@ import { type ReloadClassSpec, type ReloadPolicy } from '../../crds/reload-polic
 import { alwaysReplacesPods, mayReplacePods, takesNoPods } from '../../lib/inject/claim.ts';
 import { RUN_AS_USER } from '../../lib/inject/identity.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
+import { sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { windowOf } from '../../lib/policy/planned-policy.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { type SchemaEntry } from '../../lib/preflight/schema-faults.ts';
@@ -41,7 +42,9 @@ import {
 } from './lint-sources.ts';
 import { valueAt } from './object-faults.ts';
 import { type OtherObject, parseOtherKind } from './other-kinds.ts';
+import { pickWorkloads, previewWritten, readWrittenPolicies } from './preview-written.ts';
 import { warnOfProcessOne } from './process-one.ts';
+import { type AnyObject, indexSurroundings } from './surroundings.ts';
 
 /**
  * Finds invalid policies, and valid policies with likely mistakes. Exit codes: 1 a mistake; 2 a
@@ -123,6 +126,7 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     ...fileWarnings,
     ...policyWarnings,
     ...classWarnings,
+    ...findLiveSources(objects),
     ...templates.flatMap((it) => findLeftOutConfig(it, policiesOf(it))),
   ];
   const notes = templates.flatMap((it) => noteRootSidecar(it, policiesOf(it)));
@@ -227,6 +231,32 @@ function findWeakChecks(
   return [
     'without a gate, an edit that leaves the probes green reaches all pods: set gates.errors.mode to Enforce, or add another gate',
   ];
+}
+
+/**
+ * Warns of a source that the operator would leave to Kubernetes, although nobody asked for that. A
+ * certificate or a credential counts only if the policy lists it.
+ */
+function findLiveSources(located: readonly LocatedObject[]): readonly string[] {
+  const objects = located.map(({ value }) => value).filter(hasMetadata) as AnyObject[];
+  const surroundingsIn = indexSurroundings(objects);
+  const written = located.flatMap(({ location, value }) =>
+    readWrittenPolicies([value], surroundingsIn().classOf).map((it) => ({ ...it, location })),
+  );
+  const previews = previewWritten(written, pickWorkloads(objects), surroundingsIn);
+  return written.flatMap(({ policy, location }) => {
+    const { sources = [], mistake = null } = previews.get(policy) ?? {};
+    const expected =
+      policy.spec.sources.length > 0 ? ['Annotated'] : ['Annotated', 'Certificate', 'NotConfig'];
+    const warnings = sources.flatMap(({ source, delivery, reason }) =>
+      delivery === 'Live' && reason !== null && !expected.includes(reason)
+        ? `nothing stops a bad edit of ${source}, because ${sayDeliveryReason(reason)}: set spec.handle`
+        : [],
+    );
+    return [...(mistake === null ? [] : [mistake]), ...warnings].map(
+      (message) => `${location}: ReloadPolicy ${policy.metadata.name}: ${message}`,
+    );
+  });
 }
 
 /** Several policies may share the config of one pod. */

@@ -7,7 +7,8 @@
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
-import { isKube, KubeError } from '../../lib/kube/errors.ts';
+import { type PolicyDelivery, readDeliveries } from '../../lib/delivery/policy-deliveries.ts';
+import { isKube, KubeError, nullIf } from '../../lib/kube/errors.ts';
 import { inherit, splitOwnSpec } from '../../lib/policy/read-policy.ts';
 import { createCheck } from '../../lib/preflight/checker-job.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
@@ -25,13 +26,18 @@ import {
   readClasses,
   readContents,
 } from '../cluster/objects.ts';
+import { formatWorkload, listWorkloads } from '../cluster/workloads.ts';
 import {
   type FileOptions,
+  hasMetadata,
   type LocatedObject,
   parseObjects,
   parsePolicy,
   readFiles,
+  sameNamespace,
 } from '../manifests/files.ts';
+import { lacksHandle, pickWorkloads, previewWritten } from '../manifests/preview-written.ts';
+import { type AnyObject, readSurroundings } from '../manifests/surroundings.ts';
 import { describeError, Misuse } from '../terminal/outcome.ts';
 
 /**
@@ -42,6 +48,8 @@ export type Proposal = {
   readonly policy: ReloadPolicy;
   readonly policyInCluster: ReloadPolicy | null;
   readonly edits: readonly EditedSource[];
+  /** How an edit of each source would reach the pods. */
+  readonly deliveries: readonly PolicyDelivery[];
 };
 
 /**
@@ -69,6 +77,7 @@ export async function readProposal(cluster: Cluster, args: ProposalArguments): P
       policy,
       policyInCluster: policy,
       edits: requireSourceEdits(readObjects(editedFiles), policy),
+      deliveries: readDeliveries(policy),
     };
   }
   const objects = readObjects(filename);
@@ -87,7 +96,35 @@ export async function readProposal(cluster: Cluster, args: ProposalArguments): P
     ...pickSourceEdits(objects, policy),
     ...requireSourceEdits(readObjects(editedFiles), policy),
   ];
-  return { policy, policyInCluster, edits };
+  const deliveries = await previewDeliveries(
+    { ...cluster, namespace: policyNamespace },
+    policy,
+    objects,
+  );
+  return { policy, policyInCluster, edits, deliveries };
+}
+
+/** The workloads and sources in the files replace those of the cluster. */
+async function previewDeliveries(
+  cluster: Cluster,
+  policy: ReloadPolicy,
+  located: readonly LocatedObject[],
+): Promise<readonly PolicyDelivery[]> {
+  const objects = located.map(({ value }) => value).filter(hasMetadata) as AnyObject[];
+  const manifest = objects.find(
+    (it) => it.kind === policy.kind && it.metadata.name === policy.metadata.name,
+  );
+  const inCluster = (await listWorkloads(cluster).catch(nullIf('Forbidden'))) ?? [];
+  const inFiles = pickWorkloads(objects).filter((it) =>
+    sameNamespace(policy, it.metadata.namespace),
+  );
+  const workloads = new Map(
+    [...inCluster, ...inFiles].map((it) => [formatWorkload(it.kind, it.metadata.name), it]),
+  );
+  const surroundings = await readSurroundings(cluster, cluster.namespace, objects);
+  const written = { policy, hasNoHandle: lacksHandle(manifest) };
+  const previews = previewWritten([written], [...workloads.values()], () => surroundings);
+  return previews.get(policy)?.sources ?? readDeliveries(policy);
 }
 
 /** Parses the policies among the objects, and adds the fields that each inherits from its class. */

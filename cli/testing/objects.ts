@@ -126,3 +126,5 @@ export const pausedByUser: ReloadPolicyStatus = {
   ...rolling,
   ...remembering({ actions: [anAction('pause')] }),
 };
+
+export const NO_SURROUNDINGS = { sources: new Map(), classOf: () => undefined };

@@ -8,11 +8,11 @@ import { stableIn } from '../../../crds/reload-policy-status.ts';
 import { type Source, sourcesOfPolicy } from '../../../crds/source.ts';
 import type { SourceState } from '../../../lib/delivery/choose-deliveries.ts';
 import {
-  type Category,
-  categorize,
-  categorizeByType,
+  type Categorized,
+  categoryFor,
+  isConfig,
+  readCategory,
 } from '../../../lib/delivery/source-category.ts';
-import { isGenerated } from '../../../lib/inject/claim.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
 import { createExpiring, inBatches } from '../../../lib/limits/limiters.ts';
 import { findSource, type SourceKind } from '../../../lib/sources/content.ts';
@@ -28,7 +28,7 @@ import {
 } from '../../../lib/sources/revisions.ts';
 import { latestEdit, listDataWrites } from '../../../lib/sources/source-cache.ts';
 import { type SourceData, sourcePath, type VersionOf } from '../../../lib/sources/source-kinds.ts';
-import { controllerUid, MAX_NAME_LENGTH } from '../../../lib/workloads/pod-marks.ts';
+import { MAX_NAME_LENGTH } from '../../../lib/workloads/pod-marks.ts';
 import { CLUSTER_CONFIG_MAPS, usedInVariables } from '../../../lib/workloads/pod-spec.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { Template } from '../../../lib/workloads/templates.ts';
@@ -54,14 +54,6 @@ type DiscoveryInput = {
    * without an entry is judged by its category.
    */
   readonly isDelivered: ReadonlyMap<string, boolean>;
-};
-
-/** `controller` is the uid of the object's controller. */
-type Categorized = {
-  readonly category: Category;
-  readonly byType: Category;
-  readonly controller: string | undefined;
-  readonly hasOwner: boolean;
 };
 
 /**
@@ -141,19 +133,14 @@ export function createDiscovery(
      */
     stateOf: async (
       source: string,
-      { namespace, uid, controller, isOtherOwner }: Workload,
+      workload: Workload,
       isInStable: boolean,
     ): Promise<SourceState> => {
+      const { namespace } = workload;
       const [kind, name] = source.split('/') as [Source['kind'], string];
       if (isHidden(kind, namespace)) return 'unseen';
       const found = await findCategory(kind, namespace, name);
-      if (found === null) return 'missing';
-      if (isInStable) return found.byType;
-      // We cannot read who owns another owner. So any object with an owner may be its operator's.
-      if (isOtherOwner && found.hasOwner) return 'ignored';
-      const isOfOwnController =
-        found.controller !== undefined && [uid, controller].includes(found.controller);
-      return isOfOwnController ? 'ignored' : found.category;
+      return found === null ? 'missing' : categoryFor(found, workload, isInStable);
     },
 
     /** When the Secret's data was last written. 0 if it is missing, or we may not read it. */
@@ -235,12 +222,7 @@ export function createDiscovery(
     if (last !== undefined) return last;
     const object = await kube.get<SourceData>(sourcePath(kind, namespace, name));
     if (object === null) return null;
-    const found = {
-      category: categorize(object),
-      byType: categorizeByType(object.type),
-      controller: controllerUid(object.metadata.ownerReferences),
-      hasOwner: (object.metadata.ownerReferences ?? []).length > 0,
-    };
+    const found = readCategory(object);
     categories.set(key, found, now() + CACHE.ttlMs);
     return found;
   }
@@ -269,24 +251,4 @@ async function classifyReferences(
     for (const ref of new Set(refersTo).difference(new Set(optional))) required.add(sourceIn(ref));
   }
   return { refs, required, readAtStartup };
-}
-
-/**
- * Whether an object of this category becomes a source. The kubelet updates a mounted directory in
- * running pods, and apps may rely on that for content that expires. A pin would stop those updates.
- * So a `certificate` is a source only if an app reads it at startup. The same goes for an object
- * that a machine has `renewed`, unless a person has asked for restarts by writing a policy.
- */
-function isConfig(category: Category, isReadAtStartup: boolean, policy: ReloadPolicy): boolean {
-  switch (category) {
-    case 'config':
-      return true;
-    case 'certificate':
-      return isReadAtStartup;
-    case 'renewed':
-      return isReadAtStartup || !isGenerated(policy);
-    case 'bundle':
-    case 'ignored':
-      return false;
-  }
 }
