@@ -68,6 +68,13 @@ const ErrorsGate = z.object({
     ),
 });
 
+/**
+ * This gate is named `errors`, unless one of the user's gates has that name. The fallback
+ * `gates.errors` cannot collide, because users' gate names cannot contain a dot.
+ */
+const [USUAL_NAME, FALLBACK_NAME] = ['errors', 'gates.errors'];
+export const ERRORS_GATE_NAMES: readonly string[] = [USUAL_NAME, FALLBACK_NAME];
+
 export const errors = {
   ...oneOf(ErrorsGate, {
     describe:
@@ -75,12 +82,8 @@ export const errors = {
     docs: 'enabled by default. It [compares the errors](gates.md#the-gate-errors) of updated and stable pods, using their own counters and logs.',
   }),
   byDefault: ErrorsGate.parse({}),
-  /**
-   * This gate is named `errors`, unless one of the user's gates has that name. The fallback
-   * `gates.errors` cannot collide, because users' gate names cannot contain a dot.
-   */
   entries: (spec: ErrorsSpec, otherNames: readonly string[]) =>
     spec.mode === 'Disabled'
       ? []
-      : [{ ...spec, name: otherNames.includes('errors') ? 'gates.errors' : 'errors' }],
+      : [{ ...spec, name: otherNames.includes(USUAL_NAME) ? FALLBACK_NAME : USUAL_NAME }],
 };

@@ -56,7 +56,7 @@ export const COMMANDS = {
 
 export type CommandName = keyof typeof COMMANDS;
 
-/** No status advises `retry`: it would give pods a change that has failed, or bypass a stop. */
+/** This is no `retry`, which would give pods a change that has failed, or bypass a stop. */
 function sayFix(given: Parameters<Say>[0]): string | null {
   if (!given.isRefused) return sayReload('to check the policy', 'doctor')(given);
   return sayReload('fix or revert the change: to see it', 'diff')(given);

@@ -59,7 +59,34 @@ test('a long message is cut before its command', () => {
   assert.match(show([FAILURE]), /… Next step: fix or revert the change: .* diff web -n shop$/);
 });
 
-test('no status advises a retry, which would repeat a failure or bypass a stop', () => {
+const failedBy = (...gates: string[]) => ({
+  memory: { progress: { gateFailures: gates.map((gate) => ({ gate, message: '' })) } },
+});
+const PROMOTE = 'kubectl reload promote web -n shop --full';
+
+for (const reason of ['GateFailed', 'WorseThanBefore'] as const)
+  test(`${reason} by the gate errors alone also says what to run if the errors are intended`, () => {
+    assert.equal(
+      show([{ ...FAILURE, reason }], failedBy('errors')).split('Next step: ')[1],
+      `fix or revert the change: to see it, run kubectl reload diff web -n shop; if the errors are intended, run kubectl reload retry web -n shop --reason intended && ${PROMOTE}`,
+    );
+  });
+
+test('intended errors need no retry while the rollout waits for a decision', () => {
+  const paused = { ...failedBy('errors'), quarantined: [] };
+  const message = show([FAILURE, { reason: 'AwaitingDecision' }], paused);
+  assert.ok(message.endsWith(`abort web -n shop; if the errors are intended, run ${PROMOTE}`));
+});
+
+test('no other failure is called intended', () => {
+  assert.doesNotMatch(show([FAILURE], failedBy('errors', 'orders')), /intended/);
+  assert.doesNotMatch(
+    show([{ ...FAILURE, reason: 'PodRestarted' }], failedBy('errors')),
+    /intended/,
+  );
+});
+
+test('no other status advises a retry, which would repeat a failure or bypass a stop', () => {
   const advising = listReasons()
     .map(({ code }) => code)
     .filter((reason) => /reload retry/.test(show([{ ...FIELDS, reason } as Reason])));

@@ -1,5 +1,6 @@
 /** Chooses the one step that an explanation advises. Each reason names its command in `next`. */
 
+import { ERRORS_GATE_NAMES } from '../../crds/gates/errors.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { COMMANDS, type CommandName } from '../model/advised-commands.ts';
 import { traitsOf } from '../model/reasons.ts';
@@ -42,7 +43,23 @@ export function sayNextStep(
   const revert = isRevoked ? null : sayRevert(facts, statements, evidence);
   const { name, namespace } = metadata;
   const given = { policy: name, namespace, frozenNamespace: memory?.frozenNamespace, isRefused };
-  return repair ?? revert ?? COMMANDS[chosen.command]({ ...chosen, ...given });
+  const step = repair ?? revert ?? COMMANDS[chosen.command]({ ...chosen, ...given });
+  const isAboutFailure = chosen.command === 'abort' || (chosen.command === 'fix' && isRefused);
+  if (!isAboutFailure || !hasOnlyErrorsGateFailed(status, statements)) return step;
+  const promote = `kubectl reload promote ${name} -n ${namespace} --full`;
+  const retry = `kubectl reload retry ${name} -n ${namespace} --reason intended`;
+  return `${step}; if the errors are intended, run ${isRefused ? `${retry} && ${promote}` : promote}`;
+}
+
+/** That gate cannot tell a maintenance page from an outage. */
+function hasOnlyErrorsGateFailed(status: ReloadPolicyStatus, statements: readonly Statement[]) {
+  const gates = status.memory?.progress?.gateFailures ?? [];
+  const isByGate = statements.some(
+    ({ code }) => code === 'GateFailed' || code === 'WorseThanBefore',
+  );
+  return (
+    isByGate && gates.length > 0 && gates.every(({ gate }) => ERRORS_GATE_NAMES.includes(gate))
+  );
 }
 
 /** The change is not at fault if the pods could not be told to reload it. */

@@ -12,7 +12,12 @@ import { findFault, findWorst, judgeComparison, judgeReturn } from './judge-comp
 import { type ChosenPod, podsIn, type Workload } from './pods/choose-pods.ts';
 import type { Scope } from './pods/pod-reader.ts';
 import { judgeRecovery } from './recovery.ts';
-import { countDenialsAsErrors, hasDenials, setDenialsAside } from './samples/denials.ts';
+import {
+  countDenialsAsErrors,
+  hasDenials,
+  setBlockLinesAside,
+  setDenialsAside,
+} from './samples/denials.ts';
 import { countAnswers, NO_SAMPLE, type Sample, sumSamples, sumValues } from './samples/sample.ts';
 import {
   type AgainstBefore,
@@ -235,7 +240,7 @@ function readPods(pods: readonly ChosenPod[], scope: Scope, { baselines, lastPod
 
 /** Returns a function that adds one round to a comparison. */
 function createExtender({ secretChange }: Measure, treatDenials = setDenialsAside) {
-  const judged = secretChange === 'Delivered' ? treatDenials : (sample: Sample) => sample;
+  const judged = secretChange === 'Delivered' ? treatDenials : setBlockLinesAside;
   return (before: Comparison, pods: readonly Sample[], stable: Sample, fresh = NO_SAMPLE) => {
     if (pods.every((sample) => sample === NO_SAMPLE)) return before;
     const canary = judged(sumSamples(pods));

@@ -37,6 +37,7 @@ type Given = {
   readonly isEarly?: true;
   readonly plan?: Partial<Measure>;
   readonly returned?: readonly string[];
+  readonly probe?: object;
   readonly containers?: (pod: string) => readonly string[];
   readonly log?: (pod: string, container: string) => string;
 };
@@ -70,6 +71,7 @@ async function measure(rounds: number, given: Given) {
             spec: {
               containers: containers(pod).map((name) => ({
                 name,
+                readinessProbe: given.probe,
                 ...(name === 'fleet-reload' && {
                   volumeMounts: [{ mountPath: '/fleet/state' }],
                 }),
@@ -676,4 +678,69 @@ for (const [given, isBroken, expected] of [
       return '';
     };
     assert.equal((await measure(4, { log })).hasUnreachableCanary, expected);
+  });
+
+const FORBIDDEN = '[error] 7#7: *1 access forbidden by rule\n';
+const dns = (code: string) =>
+  `[INFO] 10.0.0.1:53 - 7 "A IN a. udp 30 false 512" ${code} qr,rd 30\n`;
+
+for (const [what, block, good] of [
+  ['403', answered(403), answered(200)],
+  ['403 with three error lines', FORBIDDEN.repeat(3) + answered(403), answered(200)],
+  ['PermissionDenied', 'grpc.code=PermissionDenied\n', 'grpc.code=OK\n'],
+  ['REFUSED', dns('REFUSED'), dns('NOERROR')],
+] as const) {
+  for (const [blocked, served] of [
+    [20, 20],
+    [97, 3],
+    [2, 2],
+  ] as const)
+    test(`${what} for ${blocked} requests is only a finding while ${served} are served`, async () => {
+      const log = logs(block.repeat(blocked) + good.repeat(served), good.repeat(blocked + served));
+      const { state, finding } = await measure(14, { log });
+      assert.deepEqual([state, finding], ['alike', 'MoreErrors']);
+    });
+
+  test(`${what} for every request fails the gate`, async () => {
+    const log = logs(block.repeat(20), good.repeat(20));
+    assert.equal((await measure(2, { log })).state, 'suspect');
+  });
+}
+
+for (const [path, state, why] of [
+  ['/', 'certain', 'may have gone to its probes'],
+  ['/healthz', 'alike', 'went to clients'],
+] as const)
+  test(`a canary that blocks is ${state} if its few good answers ${why}`, async () => {
+    const log = logs(answered(403).repeat(15) + answered(200).repeat(5), SERVED);
+    const probe = { httpGet: { path }, periodSeconds: 2 };
+    assert.equal((await measure(10, { log, probe })).state, state);
+  });
+
+test('an app that loads a rule late, and then blocks everybody, fails the gate', async () => {
+  let reads = 0;
+  const log = (pod: string) => (pod === 'web-7' && ++reads > 3 ? answered(403).repeat(20) : SERVED);
+  assert.match((await measure(11, { log })).state, /^(suspect|certain)$/);
+});
+
+for (const [onEdit, state] of [
+  [answered(403).repeat(16) + answered(200).repeat(4), 'alike'],
+  [answered(403).repeat(20), 'certain'],
+] as const)
+  test(`an only pod that blocks is ${state} against its baseline`, async () => {
+    let reads = 0;
+    const log = () => (++reads > 2 ? onEdit : SERVED.repeat(6));
+    assert.equal((await measure(10, { log, control: [], before: ['web-7'] })).state, state);
+  });
+
+for (const [what, failure] of [
+  ['401', answered(401).repeat(10)],
+  [
+    'a refused login beside a stray 403',
+    'ERROR password authentication failed\n'.repeat(20) + answered(403),
+  ],
+] as const)
+  test(`${what} fails the gate although the canary serves clients`, async () => {
+    const log = logs(failure + answered(200).repeat(10), SERVED);
+    assert.match((await measure(10, { log })).state, /^(suspect|certain)$/);
   });

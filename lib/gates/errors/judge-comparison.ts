@@ -13,6 +13,7 @@
 import type { FindingCode } from '../../model/findings.ts';
 import type { ComparisonVerdict } from '../../model/situation.ts';
 import { notJudged } from '../gate.ts';
+import { mayBeDenyList } from './blocks.ts';
 import type { Comparison } from './comparison.ts';
 import { countNewLine, hasHigherMedian, isVisiblyWorse } from './differences.ts';
 import { hasSeenEnough } from './early-pass.ts';
@@ -170,9 +171,11 @@ export function findFault(
 ): Finding | undefined {
   const findings = [
     ...tests
-      .filter(hasEnoughData)
+      .filter((test) => hasEnoughData(test) && !mayBeDenyList(test))
       .map((test) => ({ ...test, state: judgeTest(test, circumstances) })),
-    ...streaks.map((streak) => ({ ...streak, state: judgeStreak(streak, circumstances) })),
+    ...streaks
+      .filter((streak) => !mayBeDenyList(streak))
+      .map((streak) => ({ ...streak, state: judgeStreak(streak, circumstances) })),
   ];
   return findWorst(
     findings.filter((it) => it.state !== 'alike' && !isHarmlessIdling(it, circumstances)),

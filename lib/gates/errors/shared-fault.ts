@@ -7,6 +7,7 @@
  */
 
 import type { ComparisonVerdict } from '../../model/situation.ts';
+import { mayBeDenyList } from './blocks.ts';
 import type { Comparison } from './comparison.ts';
 import { describeFault, type Finding } from './judge-comparison.ts';
 import { MIN_ERRORS } from './sequential-test.ts';
@@ -27,7 +28,7 @@ export function findSharedFault({ canary, stable }: AgainstBefore): Finding | un
     ({ signal, total }) =>
       signal.isFailure &&
       total.canary.errors >= MIN_ERRORS &&
-      canary.streaks.some((it) => isSameSignal(it.signal, signal)),
+      canary.streaks.some((it) => isSameSignal(it.signal, signal) && !mayBeDenyList(it)),
   );
   if (streak === undefined) return undefined;
   return { ...streak, state: streak.intervals >= CONCLUSIVE_INTERVALS ? 'certain' : 'rising' };

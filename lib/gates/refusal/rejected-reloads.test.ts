@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
+import type { Swap } from '../../model/situation.ts';
 import { notJudged } from '../gate.ts';
 import { aBake, podsAt } from '../testing/a-bake.ts';
 import { withRejectedReloads } from './rejected-reloads.ts';
@@ -22,10 +23,13 @@ type Given = {
   readonly plan?: { readonly candidate: string; readonly isAfterRollback: true };
   /** The first reads of a log fail, as on a busy node. */
   readonly failedReads?: number;
+  readonly swap?: Partial<Swap>;
 };
 type Query = { container: string; sinceTime?: string; limitBytes: number };
 
 const TYPO = '[ERR] Failed to reload server configuration: unknown field "hunter2"';
+/** The second at which the pods became Ready, unless they were replaced. */
+const STARTED = -100_000;
 const BLIND = { ...notJudged('too few requests'), hasSeenEnough: true } as const;
 const stamp = (second: number) =>
   new Date(Date.UTC(2020, 0, 2) + 500 + second * 1000).toISOString();
@@ -40,6 +44,7 @@ function createGate({
   gates = {},
   plan,
   failedReads = 0,
+  swap,
 }: Given) {
   const reads: string[] = [];
   const sidecar: Entries = assigned.map(([at, revision]) => [
@@ -56,14 +61,18 @@ function createGate({
   };
   const context = {
     kube: { watch, list: async () => ({ items: [{ spec: { containers: [{ name: 'app' }] } }] }) },
-    podOf: (uid: string) => ({ ...podsAt(null)(uid), managed: true }),
+    podOf: (uid: string) => ({
+      ...podsAt(null)(uid),
+      managed: true,
+      readySince: Date.parse(stamp(uid === 'uid-1' && swap?.isReplaced ? 0 : STARTED)),
+    }),
     inTurn: (work: () => unknown) => work(),
   };
   const errors = { name: 'errors', spec: {}, firstMs: 0, everyMs: 0, measure: async () => BLIND };
   const gate = withRejectedReloads(errors, context as never);
-  const swaps = [{ uid: 'uid-1', stable: 'r1', peers: ['uid-3'] }];
+  const swaps: Swap[] = [{ uid: 'uid-1', stable: 'r1', peers: ['uid-3'], ...swap }];
   const bake = aBake({ gates, measure: { candidate: 'r2', swaps, ...plan } });
-  return { reads, measure: () => gate.measure(bake, new AbortController().signal) };
+  return { reads, swaps, measure: () => gate.measure(bake, new AbortController().signal) };
 }
 
 const after = (revision: string): Entries => [
@@ -74,6 +83,7 @@ const after = (revision: string): Entries => [
 
 for (const [when, given] of Object.entries<Given>({
   'in a quiet log': {},
+  'in a warning': { last: [1, 'WARNING could not parse /etc/app/a.yaml, keeping the old one'] },
   'although the command of the reload has exited with 0': {
     last: [0.01, 'UTC [1] ERROR invalid value "x" for pool_mode (/etc/pool/pool.ini:8)'],
   },
@@ -181,3 +191,104 @@ for (const [last, revision, hasRecovered, why] of [
     });
     assert.equal('hasRecovered' in (await measure()), hasRecovered);
   });
+
+test('the search goes on when an app reads its files after a minute', async () => {
+  const { measure, swaps } = createGate({ last: [60, TYPO] });
+  for (let round = 0; round < 6; round++) assert.equal(await measure(), BLIND);
+  swaps.splice(0, 1, ...swaps.map((it) => ({ ...it, readAfterMs: 60_000 })));
+  assert.partialDeepStrictEqual(await measure(), { isRejection: true });
+});
+
+const GAVE_UP = 'INFO queue entered FATAL state';
+
+async function listStates(given: Given): Promise<readonly unknown[]> {
+  const { measure } = createGate({ last: [1, GAVE_UP], ...given });
+  const outcomes = [await measure(), await measure(), await measure()];
+  assert.ok(outcomes.every((it) => !('isSevere' in it)));
+  return outcomes.map((it) => 'state' in it && it.state);
+}
+
+const backAt = (second: number): Entries => [
+  [-90, 'r2'],
+  [second, 'r1'],
+  [0, 'r2'],
+];
+
+for (const [when, given] of Object.entries<Given>({
+  'in the first try': {},
+  'although the first try was still logging it when the pod went back': {
+    assigned: backAt(-65),
+    before: [
+      [-68, GAVE_UP],
+      [-64, GAVE_UP],
+    ],
+  },
+}))
+  test(`a failure that names no config is a rejection in the third round, ${when}`, async () => {
+    assert.deepEqual(await listStates(given), ['rising', 'rising', 'certain']);
+  });
+
+for (const [why, given] of Object.entries<Given>({
+  'stable logged it at its start': { peer: [[STARTED - 2, GAVE_UP]] },
+  'the old files cause it, too': {
+    assigned: backAt(-65),
+    before: [
+      [-89, GAVE_UP],
+      [-64, GAVE_UP],
+    ],
+  },
+}))
+  test(`a failure that names no config does not count if ${why}`, async () => {
+    assert.deepEqual(await listStates(given), ['not judged', 'not judged', 'not judged']);
+  });
+
+const OPEN_ERROR = "rsyslogd: file '/proc/out.log': open error: No such file or directory";
+const REPLACED: Given = {
+  swap: { isReplaced: true },
+  last: [6, OPEN_ERROR],
+  peer: [[STARTED - 1, 'started']],
+};
+const ROTATED: Entries = [[-500, 'done']];
+
+for (const [when, given, what] of [
+  ['once it is Ready', {}, 'a new failure'],
+  ['before it is Ready', { last: [-5, OPEN_ERROR] }, 'a new failure'],
+  [
+    "although stable's start is gone",
+    { peer: ROTATED, last: [-5, TYPO] },
+    'an error about its config',
+  ],
+] satisfies [string, Given, string][])
+  test(`a replaced canary that complains ${when} has more errors, and keeps its whole bake`, async () => {
+    const { measure } = createGate({ ...REPLACED, ...given });
+    for (let round = 0; round < 12; round++)
+      assert.deepEqual(await measure(), {
+        kind: 'compared',
+        state: 'not judged',
+        message: `tolerated: web-1 logged ${what} at its start. See kubectl logs -n shop web-1 -c app`,
+        finding: 'MoreErrors',
+      });
+  });
+
+for (const [why, given] of Object.entries<Given>({
+  'stable logged the line at its start': { peer: [[STARTED + 6, OPEN_ERROR]] },
+  'stable logs the line now': {
+    peer: [
+      [STARTED, 'started'],
+      [3, OPEN_ERROR],
+    ],
+  },
+  "stable's start is gone from its log": { peer: ROTATED },
+  'no pod is left on stable': { swap: { isReplaced: true, peers: [] } },
+}))
+  test(`a replaced canary has no finding if ${why}`, async () => {
+    assert.equal(await createGate({ ...REPLACED, ...given }).measure(), BLIND);
+  });
+
+test('stable is read only once for a line that it explains', async () => {
+  const { measure, reads } = createGate({ peer: [[2, TYPO]] });
+  await measure();
+  const afterFirstRound = reads.filter((path) => path.includes('web-3')).length;
+  await measure();
+  assert.equal(reads.filter((path) => path.includes('web-3')).length, afterFirstRound);
+});

@@ -1,24 +1,25 @@
 /**
- * Lets the gate `errors` notice a rejected reload in an app whose phrases we do not know: the app
- * complains about its config right after the swap, and does not on stable.
+ * Lets the gate `errors` notice a rejected edit in an app whose phrases we do not know: the app
+ * complains right after it gets the edit, and does not on stable.
  *
- * The sidecar's log says which revision a pod had at each moment, by the same clock as the app's
- * log. So the complaint about an earlier typo does not excuse the next typo.
+ * | The canary   | Its new complaint | The gate's verdict                                |
+ * | ------------ | ----------------- | ------------------------------------------------- |
+ * | has reloaded | names the config  | fails at once                                     |
+ * | has reloaded | is a `failure`    | fails after 20 s, and the edit gets a second try  |
+ * | was replaced | any               | has the finding `MoreErrors`, after a whole bake  |
  */
 
-import { text } from 'node:stream/consumers';
-import { sidecarOf } from '../../inject/claim.ts';
 import { isKube } from '../../kube/errors.ts';
 import type { ComparisonVerdict, Millis, Swap } from '../../model/situation.ts';
-import { isObject, parseJson } from '../../text/json.ts';
-import { openLog, readStamp, withoutStamp } from '../../workloads/pod-log.ts';
+import { withoutStamp } from '../../workloads/pod-log.ts';
 import { appContainers, readManifest } from '../errors/pods/pod-sources.ts';
 import { RECOVERED } from '../errors/recovery.ts';
-import { type Bake, type Gate, type GateContext, notJudged } from '../gate.ts';
-import { findComplaint } from './complaints.ts';
+import { type Bake, type Gate, type GateContext, notJudged, type Outcome } from '../gate.ts';
+import { type Complaint, findComplaint, findNewComplaint } from './complaints.ts';
 import { isAboutOldFiles } from './refusal-gate.ts';
+import { type LogLine, readHistory, readLinesSince, toSinceTime } from './swap-log.ts';
 
-/** A later complaint is not blamed on the swap. */
+/** A later complaint is not blamed on the swap, or on the app's read of the files. */
 const WINDOW_MS = 30_000;
 /** A later complaint may be chance, so its edit keeps the second try. */
 const PROMPT_MS = 4_000;
@@ -26,59 +27,92 @@ const PROMPT_MS = 4_000;
 const MAX_ROUNDS = 4;
 /** A busy node may not answer in time. A search that fails is repeated this often. */
 const MAX_FAILED_ROUNDS = 6;
+/** A `failure` must be new in this many rounds. Stable may yet log it, as in an outage. */
+const FAILURE_ROUNDS = 3;
 /**
- * A read of a busy log covers only seconds. So stable is read from several times before the swap.
+ * A `failure` that recurs may be logged once more while the pod goes back to stable. That echo must
+ * not excuse the second try. The lines of each reload are further apart, due to FAILURE_ROUNDS.
  */
+const ECHO_MS = 15_000;
+/** Stable is read from several times before the swap, because a busy log is read only in parts. */
 const LOOK_BACK_MS = [0, 60_000, 3_600_000];
-/** With this many complaints on stable, in any words, one more proves nothing. */
-const NOISY_COMPLAINTS = 3;
-const MAX_LOG_BYTES = 256 * 1024;
-const MAX_SIDECAR_LINES = 500;
 const TIMEOUT_MS = 4_000;
 
 type Context = Pick<GateContext, 'kube' | 'podOf' | 'inTurn'>;
 type Search = Context & Bake & { readonly signal: AbortSignal };
-/** `periods` has the revisions that the pod was assigned, oldest first. */
-type PodHistory = {
+/** The complaints of one container of the canary. `since` is its swap, or when it became Ready. */
+type CanaryLog = {
   readonly name: string;
-  readonly periods: readonly { readonly revision: unknown; readonly from: Millis }[];
+  readonly container: string;
+  readonly since: Millis;
+  readonly complaints: readonly (Complaint & LogLine)[];
 };
-type Complaint = { readonly at: Millis; readonly words: string; readonly line: string };
+type Found = {
+  readonly effect: (typeof EFFECTS)[number];
+  readonly message: string;
+  readonly isPrompt?: boolean;
+};
 
-/** Without a rejection, the gate's own result stands. A quiet or unreadable log proves nothing. */
+/** The rows of the table above. */
+const EFFECTS = ['fails', 'fails later', 'finding'] as const;
+
+/** Without a complaint, the gate's own result stands. A quiet or unreadable log proves nothing. */
 export function withRejectedReloads(gate: Gate, context: Context): Gate {
   let rounds = 0;
   let failedRounds = 0;
-  let rejection: ComparisonVerdict | undefined;
+  let reads = 0;
+  let found: Found | undefined;
+  let sightings = 0;
+  /** Stable explains these complaints, so it is not read for them again. */
+  const explained = new Set<string>();
 
   return {
     ...gate,
     measure: async (bake, signal) => {
       const { swaps = [] } = bake.measure;
       const isEnabled = bake.policy.spec.gates.errors?.rejectedReloads !== 'Ignore';
-      if (!isEnabled || swaps.length === 0) return await gate.measure(bake, signal);
+      if (!isEnabled) return await gate.measure(bake, signal);
 
       const limited = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
       const search = { ...context, ...bake, signal: limited };
-      if (bake.measure.isAfterRollback) return await judgeReturn(search, swaps);
+      if (bake.measure.isAfterRollback && swaps.length > 0) return await judgeReturn(search, swaps);
 
-      const isOpen = rounds < MAX_ROUNDS && failedRounds < MAX_FAILED_ROUNDS;
-      const due = rejection === undefined && isOpen ? swaps : [];
-      const [outcome, ...found] = await Promise.all([
+      // An app that polls its files may read them long after the swap. The window then reopens.
+      const readsNow = swaps.filter(({ readAfterMs }) => readAfterMs !== undefined).length;
+      if (readsNow > reads) [reads, rounds] = [readsNow, 0];
+      const isOpen = rounds < MAX_ROUNDS || found?.effect === 'fails later';
+      const isDue = isOpen && found?.effect !== 'fails' && failedRounds < MAX_FAILED_ROUNDS;
+      const due = isDue ? swaps : [];
+      const [outcome, ...results] = await Promise.all([
         gate.measure(bake, signal),
-        ...due.map((swap) => findRejection(search, swap).catch(toFailure)),
+        ...due.map((swap) => searchCanary(search, swap, explained).catch(toFailure)),
       ]);
-      rejection ??= found.find((it) => it !== null && it !== undefined);
-      if (rejection !== undefined) return rejection;
-
-      const hasFailed = found.includes(null);
+      const hasFailed = results.includes(null);
+      const [worst] = EFFECTS.flatMap((it) => results.find((one) => one?.effect === it) ?? []);
       if (hasFailed) failedRounds += 1;
-      else rounds += 1;
-      if (!hasFailed || outcome.kind !== 'compared') return outcome;
-      const { hasSeenEnough: _, ...unfinished } = outcome;
-      return unfinished;
+      else if (due.length > 0) rounds += 1;
+      if (worst !== undefined || (due.length > 0 && !hasFailed)) found = worst;
+      sightings = found?.effect === 'fails later' ? sightings + 1 : 0;
+      if (found !== undefined && sightings >= FAILURE_ROUNDS) found = { ...found, effect: 'fails' };
+      return found === undefined && !hasFailed ? outcome : applyComplaint(outcome, found);
     },
   };
+}
+
+/** The bake does not end early after a complaint, or while the search has no result. */
+function applyComplaint(outcome: Outcome, found: Found | undefined): Outcome {
+  if (found?.effect === 'fails') {
+    const { message, isPrompt } = found;
+    const verdict = { kind: 'compared', state: 'certain', isRejection: true, message } as const;
+    return isPrompt ? { ...verdict, isSevere: true } : verdict;
+  }
+  if (outcome.kind !== 'compared') return outcome;
+  const { hasSeenEnough: _, ...unfinished } = outcome;
+  const mayRefuse = outcome.state === 'suspect' || outcome.state === 'certain';
+  if (found === undefined || mayRefuse) return unfinished;
+  const state = found.effect === 'fails later' ? 'rising' : outcome.state;
+  const message = found.effect === 'finding' ? `tolerated: ${found.message}` : found.message;
+  return { ...unfinished, state, finding: 'MoreErrors', message };
 }
 
 /** Null if the search is worth repeating. An operator without the right to read logs has none. */
@@ -88,56 +122,76 @@ function toFailure(error: unknown): null | undefined {
 
 /** An app that complains about its old files, too, may complain at each reload. */
 async function judgeReturn(search: Search, swaps: readonly Swap[]): Promise<ComparisonVerdict> {
-  for (const { uid } of swaps) {
-    const logs = await readSinceSwap(search, uid);
+  for (const swap of swaps) {
+    const logs = await readCanary(search, swap);
     if (logs.length === 0) return notJudged('no log was read');
-    if (logs.some(({ complaints }) => complaints.length > 0))
+    if (logs.some(({ complaints }) => complaints.some(isAboutConfig)))
       return { kind: 'compared', state: 'rising', message: 'the app complains on stable, too' };
   }
   return RECOVERED;
 }
 
-/** The complaints of each container since the pod got the measured revision, if it has that. */
-async function readSinceSwap(search: Search, uid: string) {
-  const { name, periods } = await readHistory(search, uid);
-  const current = periods.at(-1);
-  if (current?.revision !== search.measure.candidate) return [];
-  const swappedAt = current.from;
-  const readContainer = async (container: string) => {
-    const complaints = (await readComplaints(search, name, container, swappedAt)).filter(
-      ({ at, line }) => at <= swappedAt + WINDOW_MS && !isAboutOldFiles(line, at - swappedAt),
-    );
-    return { name, container, swappedAt, complaints };
-  };
-  return await Promise.all((await listContainers(search, name)).map(readContainer));
+function isAboutConfig({ kind }: Complaint): boolean {
+  return kind !== 'failure';
 }
 
 /** The message does not quote the line, which may contain a Secret. */
-async function findRejection(search: Search, swap: Swap): Promise<ComparisonVerdict | undefined> {
-  const { policy } = search;
-  for (const { name, container, swappedAt, complaints } of await readSinceSwap(search, swap.uid)) {
+async function searchCanary(search: Search, swap: Swap, explained: Set<string>) {
+  for (const log of await readCanary(search, swap)) {
+    const keyOf = ({ words }: Complaint) => `${swap.uid} ${log.container} ${words}`;
+    const complaints = log.complaints.filter((it) => !explained.has(keyOf(it)));
     if (complaints.length === 0) continue;
 
-    const onStable = await Promise.all(
-      [swap.uid, ...swap.peers].map((uid) =>
-        readOnStable(search, uid, { container, swappedAt, stable: swap.stable }),
+    const controls = (swap.isReplaced ? swap.peers : [swap.uid, ...swap.peers]).filter((uid) =>
+      // A new template may have added the container.
+      (search.podOf(uid)?.containers ?? [{ name: log.container }]).some(
+        ({ name }) => name === log.container,
       ),
     );
-    const isNoisy = onStable.some(({ length }) => length >= NOISY_COMPLAINTS);
-    const usual = new Set(onStable.flat().map(({ words }) => words));
-    const first = complaints.find(({ words }) => !usual.has(words));
-    if (isNoisy || first === undefined) continue;
-    const message = `${name} logged an error about its config right after the edit. See kubectl logs -n ${policy.metadata.namespace} ${name} -c ${container} --since-time=${toSinceTime(swappedAt)}`;
-    const isPrompt = first.at <= swappedAt + PROMPT_MS;
-    return {
-      kind: 'compared',
-      state: 'certain',
-      isRejection: true,
-      ...(isPrompt && { isSevere: true }),
-      message,
-    };
+    const onStable = await Promise.all(controls.map((uid) => readOnStable(search, uid, swap, log)));
+    // Many apps log some failure at each start. A replaced pod has no second try to rule that out.
+    const isComparable = !swap.isReplaced || onStable.some(({ hasStart }) => hasStart);
+    const first = findNewComplaint(
+      isComparable ? complaints : complaints.filter(isAboutConfig),
+      onStable.map((it) => it.complaints),
+    );
+    if (first !== undefined) return describeComplaint(search, swap, log, first);
+    for (const complaint of complaints) explained.add(keyOf(complaint));
   }
   return undefined;
+}
+
+function describeComplaint(
+  { policy }: Search,
+  { isReplaced }: Swap,
+  { name, container, since }: CanaryLog,
+  complaint: Complaint & LogLine,
+): Found {
+  const what = isAboutConfig(complaint) ? 'an error about its config' : 'a new failure';
+  const see = `See kubectl logs -n ${policy.metadata.namespace} ${name} -c ${container}`;
+  if (isReplaced)
+    return { effect: 'finding', message: `${name} logged ${what} at its start. ${see}` };
+  const message = `${name} logged ${what} right after the edit. ${see} --since-time=${toSinceTime(since)}`;
+  if (!isAboutConfig(complaint)) return { effect: 'fails later', message };
+  return { effect: 'fails', message, isPrompt: complaint.at <= since + PROMPT_MS };
+}
+
+/** The complaints of each container since the pod got the measured revision, if it has that. */
+async function readCanary(search: Search, swap: Swap): Promise<readonly CanaryLog[]> {
+  const { name, readyAt, periods } = await readHistory(search, swap.uid);
+  const current = periods.at(-1);
+  if (!swap.isReplaced && current?.revision !== search.measure.candidate) return [];
+  const since = swap.isReplaced ? readyAt : (current?.from ?? 0);
+  const readAt = since + (swap.readAfterMs ?? 0);
+  const starts = swap.isReplaced ? [0] : [since, Math.max(since, readAt - PROMPT_MS)];
+  const isBlamed = ({ at, stamped }: LogLine) =>
+    at <= readAt + WINDOW_MS && (swap.isReplaced || !isAboutOldFiles(stamped, at - since));
+  const readContainer = async (container: string) => {
+    const lines = await readLinesSince(search, name, container, starts);
+    const complaints = (await findComplaints(search, lines)).filter(isBlamed);
+    return { name, container, since, complaints };
+  };
+  return await Promise.all((await listContainers(search, name)).map(readContainer));
 }
 
 /** The gate `refusal` knows its own container better. */
@@ -147,62 +201,49 @@ async function listContainers({ kube, policy }: Search, pod: string): Promise<re
   return all.filter((name) => name !== policy.spec.gates.refusal?.container);
 }
 
-/** A pod's complaints while it had stable, including those at its last reload of stable. */
-async function readOnStable(
-  search: Search,
-  uid: string,
-  { container, swappedAt, stable }: { container: string; swappedAt: Millis; stable: string },
-): Promise<readonly Complaint[]> {
-  const { name, periods } = await readHistory(search, uid);
-  const reloads = periods.filter(({ revision }) => revision === stable).map(({ from }) => from);
-  const starts = [...reloads.slice(-1), ...LOOK_BACK_MS.map((ms) => swappedAt - ms)];
-  const reads = await Promise.all(starts.map((it) => readComplaints(search, name, container, it)));
-  const byLine = new Map(reads.flat().map((it) => [it.line, it]));
-  const revisionAt = (at: Millis) => periods.findLast(({ from }) => from <= at)?.revision ?? stable;
-  return [...byLine.values()].filter(({ at }) => revisionAt(at) === stable);
+/**
+ * A pod's complaints while it had stable, including those at its start and at its last reload of
+ * stable. The complaint about an earlier typo does not excuse the next typo. Without `hasStart`,
+ * the kubelet may have rotated the start out of the log.
+ */
+async function readOnStable(search: Search, uid: string, swap: Swap, canary: CanaryLog) {
+  const { stable, isReplaced } = swap;
+  const { name, readyAt, periods } = await readHistory(search, uid);
+  const reloadedAt = periods.findLast(({ revision }) => revision === stable)?.from;
+  const starts = [
+    ...(reloadedAt === undefined ? [] : [reloadedAt - ECHO_MS, reloadedAt]),
+    ...LOOK_BACK_MS.map((ms) => Math.max(0, canary.since - ms)),
+  ];
+  const lines = await readLinesSince(search, name, canary.container, [0, ...starts]);
+  const isAtBoot = ({ at }: LogLine) => at <= readyAt + WINDOW_MS;
+  // The sidecar's log may no longer say which revision the pod had in between.
+  const known = lines.filter((it) => isAtBoot(it) || it.at >= Math.min(...starts));
+  const all = await findComplaints(search, known);
+
+  const isAtReload = ({ at }: LogLine) =>
+    periods.some(({ from }) => from <= at && at <= from + WINDOW_MS);
+  const hasStable = ({ at }: LogLine) =>
+    (periods.findLast(({ from }) => from <= at)?.revision ?? stable) === stable;
+  const atReturn = all.filter(
+    ({ kind, at }) => kind === 'failure' && Math.abs(at - (reloadedAt ?? -Infinity)) <= ECHO_MS,
+  );
+  const ongoing = new Set(atReturn.filter((it) => !hasStable(it)).map(({ words }) => words));
+  const echoes = new Set(atReturn.filter(({ words }) => ongoing.has(words)));
+  // A pod may have started on an older revision. That is still the only start to compare with.
+  const usual = all.filter(
+    (it) => (isReplaced && isAtBoot(it)) || (hasStable(it) && !echoes.has(it)),
+  );
+  return {
+    hasStart: lines.slice(0, 1).every(isAtBoot),
+    complaints: usual.map((it) => ({ ...it, isAtStart: isAtBoot(it) || isAtReload(it) })),
+  };
 }
 
-async function readHistory(search: Search, uid: string): Promise<PodHistory> {
-  const pod = search.podOf(uid);
-  if (pod === undefined) throw new Error('the pod is gone');
-  const container = sidecarOf(search.policy)({ managed: false, ...pod });
-  if (container === null) return { name: pod.name, periods: [] };
-
-  const lines = await readLines(search, pod.name, { container, tailLines: MAX_SIDECAR_LINES });
-  const assignments = lines.flatMap((line) => {
-    const entry = parseJson(withoutStamp(line));
-    if (!isObject(entry) || entry['event'] !== 'Assigned') return [];
-    // The kubelet may stamp this line later than the app's answer, so the sidecar's time counts.
-    return { revision: entry['revision'], from: Date.parse(String(entry['ts'])) };
-  });
-  // The operator repeats the assignment on each reconnect.
-  const periods = assignments.filter((it, i) => it.revision !== assignments[i - 1]?.revision);
-  return { name: pod.name, periods };
-}
-
-async function readComplaints(
-  search: Search,
-  pod: string,
-  container: string,
-  since: Millis,
-): Promise<readonly Complaint[]> {
-  const lines = await readLines(search, pod, { container, sinceTime: toSinceTime(since) });
-  return await search.inTurn(async () =>
+function findComplaints({ inTurn }: Search, lines: readonly LogLine[]) {
+  return inTurn(async () =>
     lines.flatMap((line) => {
-      const at = readStamp(line);
-      const words = at >= since ? findComplaint(withoutStamp(line)) : null;
-      return words === null ? [] : { at, words, line };
+      const complaint = findComplaint(withoutStamp(line.stamped));
+      return complaint === null ? [] : { ...complaint, ...line };
     }),
   );
-}
-
-/** Whole lines, each of which begins with the node's time. */
-async function readLines({ kube, policy, signal }: Search, name: string, range: object) {
-  const pod = { namespace: policy.metadata.namespace, name };
-  const query = { ...range, timestamps: true, limitBytes: MAX_LOG_BYTES };
-  return (await text(await openLog(kube, pod, query, signal))).split('\n').slice(0, -1);
-}
-
-function toSinceTime(at: Millis): string {
-  return `${new Date(at).toISOString().slice(0, 19)}Z`;
 }

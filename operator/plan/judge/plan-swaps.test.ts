@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Policy, Running } from '../../../lib/model/situation.ts';
+import type { Policy, Running, Swap } from '../../../lib/model/situation.ts';
 import {
   aCluster,
   aPolicy,
@@ -35,6 +35,7 @@ function rollOut(
   fake.source = { kind: 'present', revision: 'r2' };
   const reloads: { uid: string; revision: string; at: number }[] = [];
   const searches = new Map<string, readonly string[]>();
+  const swaps: Swap[] = [];
   for (let second = 0; second < 300; second++) {
     fake.now += 1000;
     const { measure } = fake.reconcile();
@@ -48,6 +49,7 @@ function rollOut(
       });
     }
     if (measure?.swaps === undefined) continue;
+    swaps.push(...measure.swaps);
     searches.set(
       `${measure.rollout}.${measure.wave}`,
       measure.swaps.flatMap(({ peers }) => peers),
@@ -61,7 +63,7 @@ function rollOut(
         message: 'rejected',
       });
   }
-  return { progress: fake.progress, reloads, searches };
+  return { progress: fake.progress, reloads, searches, swaps };
 }
 
 for (const size of [1, 6]) {
@@ -86,8 +88,8 @@ test('only the first wave is searched', () => {
   assert.deepEqual([...rollOut(6, 0).searches.keys()], ['1.0']);
 });
 
-test('a pod that has confirmed its files, or started with them, is not searched', () => {
-  for (const proof of ['Confirmed', 'Booted', 'Adopted'] as const)
+test('a pod that has confirmed its files, or had them already, is not searched', () => {
+  for (const proof of ['Confirmed', 'Adopted'] as const)
     assert.equal(rollOut(2, 0, proof).searches.size, 0);
 });
 
@@ -107,4 +109,10 @@ test('a pod that has only started new workers is searched, because they may reje
 test('a pod that a command has confirmed is searched, because the command may ignore errors', () => {
   const { progress } = rollOut(3, Infinity, 'Confirmed', {}, { isConfirmedEarly: true });
   assert.equal(progress?.quarantined.at(-1)?.reason, 'GateFailed');
+});
+
+test('a pod that started on the edit is searched as a replaced one, in the first wave', () => {
+  const { searches, swaps } = rollOut(3, 0, 'Booted');
+  assert.deepEqual([...searches.keys()], ['1.0']);
+  assert.ok(swaps.every(({ isReplaced, peers }) => isReplaced && peers.length === 2));
 });

@@ -1,10 +1,10 @@
 /**
- * An app may reject the files that the sidecar has swapped, log one error, and keep running. This
- * file chooses the pods in which the gate `errors` looks for that line.
+ * An app may reject its new files, log one line, and keep running. This file chooses the pods in
+ * which the gate `errors` looks for that line.
  */
 
-import type { Measure, Millis, Policy, TargetPod } from '../../../lib/model/situation.ts';
-import { isUnconfirmed, reloadsInPlace } from '../pods/index.ts';
+import type { Measure, Millis, Policy, Swap, TargetPod } from '../../../lib/model/situation.ts';
+import { findSpare, isUnconfirmed, reloadsInPlace } from '../pods/index.ts';
 import { canRollBack } from '../releases/index.ts';
 import type { View } from '../state/index.ts';
 import { canaryPods, controlPods } from './measurements.ts';
@@ -19,15 +19,19 @@ const MEASURED_AFTER_MS: Millis = 6_000;
  * wave: each further pod would add a chance of a false alarm.
  */
 export function planSwaps(view: View): Pick<Measure, 'swaps'> {
-  const { stable, candidate, rollout, pods } = view;
-  const swapped = canaryPods(view).filter((pod) => mayHaveRejected(pod, view.policy));
-  if (swapped.length === 0 || stable === null || stable === candidate) return {};
-  // A logged line never goes away, so without a rollback it would hold the rollout for good.
-  if (!canRollBack(view)) return {};
+  const { stable, candidate, rollout, pods, owners } = view;
+  if (stable === null || stable === candidate) return {};
+  const canaries = canaryPods(view);
+  const reloaded = canaries.filter((pod) => mayHaveRejected(pod, view.policy));
+  // A logged line never goes away, so without a rollback it would hold the rollout for good. The
+  // line of a replaced pod is only a finding.
+  const swapped = reloaded.length > 0 && canRollBack(view) ? reloaded : [];
+  const swappedOwners = new Set(swapped.map(({ owner }) => owner));
+  const replaced = canaries.filter((pod) => isReplaced(pod) && !swappedOwners.has(pod.owner));
 
   const hasPassed = (pod: TargetPod) =>
     rollout.waves.some(({ passedAt }) => (passedAt ?? 0) >= swappedAt(pod) + MEASURED_AFTER_MS);
-  const firstPods = [...Map.groupBy(swapped, ({ owner }) => owner).values()]
+  const firstPods = [...Map.groupBy([...swapped, ...replaced], ({ owner }) => owner).values()]
     .map((group) => group.reduce((a, b) => (swappedAt(b) < swappedAt(a) ? b : a)))
     .filter((pod) => !hasPassed(pod));
   if (firstPods.length === 0) return {};
@@ -37,11 +41,21 @@ export function planSwaps(view: View): Pick<Measure, 'swaps'> {
   const onStable = pods
     .filter(({ uid, ready }) => ready && control.has(uid))
     .toSorted((a, b) => swappedAt(b) - swappedAt(a));
-  const swaps = firstPods.slice(0, MAX_WORKLOADS).map(({ uid, owner }) => {
-    const peers = onStable.filter((pod) => pod.owner === owner).slice(0, MAX_PEERS);
-    return { uid, stable, peers: peers.map((pod) => pod.uid) };
+  const swaps = firstPods.slice(0, MAX_WORKLOADS).map((pod): Swap => {
+    const { uid, owner, running } = pod;
+    const workload = owners.find(({ name }) => name === owner);
+    const spare = workload && findSpare(view, workload);
+    const others = onStable.filter((it) => it.owner === owner).slice(0, MAX_PEERS);
+    const peers = spare === undefined ? others.map((it) => it.uid) : [spare];
+    if (isReplaced(pod)) return { uid, stable, peers, isReplaced: true };
+    if (running?.readAt === undefined) return { uid, stable, peers };
+    return { uid, stable, peers, readAfterMs: Math.max(0, running.readAt - running.at) };
   });
   return { swaps };
+}
+
+function isReplaced(pod: TargetPod): boolean {
+  return !reloadsInPlace(pod) || pod.running?.proof === 'Booted';
 }
 
 function mayHaveRejected(pod: TargetPod, { verifiesWorkers }: Policy): boolean {

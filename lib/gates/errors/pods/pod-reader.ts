@@ -12,7 +12,13 @@ import type { ReloadPolicy } from '../../../../crds/reload-policy.ts';
 import { isKube } from '../../../kube/errors.ts';
 import { openLog } from '../../../workloads/pod-log.ts';
 import type { FoundPage, GateContext } from '../../gate.ts';
-import { createProbeTest, isUsualProbe, type ProbeTest } from '../samples/probes.ts';
+import {
+  allowForProbes,
+  createProbeTest,
+  isUsualProbe,
+  type ProbeRates,
+  type ProbeTest,
+} from '../samples/probes.ts';
 import { increase, NO_SAMPLE, type Sample, sumContainers, sumSamples } from '../samples/sample.ts';
 import { countEntries, sampleLog } from '../samples/sample-log.ts';
 import { sampleCounts, sampleOwnCounters, samplePage } from '../samples/sample-page.ts';
@@ -20,6 +26,7 @@ import type { ChosenPod } from './choose-pods.ts';
 import { type LogLines, MAX_LOG_BYTES, MAX_LOG_LINES, parseLog, parseStart } from './log-lines.ts';
 import {
   fetchPage,
+  findProbeRates,
   listProbedPaths,
   type PodSources,
   readManifest,
@@ -52,6 +59,7 @@ type KnownPod = PodSources & {
   readonly namespace: string;
   readonly counters: Profile['counters'];
   readonly isProbe: ProbeTest;
+  readonly probeRates: ProbeRates;
   /** The totals of its last pages, oldest first. A failed read empties the list. */
   pages: readonly { readonly at: number; readonly totals: Sample }[];
   pageFailures: number;
@@ -87,9 +95,11 @@ export function createPodReader(
         const counters = countersOf?.(policy, uid);
         const sources = sourcesIn(manifest, counter, counters);
         const scrapedPaths = sources.page === null ? [] : [sources.page.path];
+        const isProbe = createProbeTest([...listProbedPaths(manifest), ...scrapedPaths]);
         knownPods.set(uid, {
           ...sources,
-          isProbe: createProbeTest([...listProbedPaths(manifest), ...scrapedPaths]),
+          isProbe,
+          probeRates: findProbeRates(manifest, isProbe),
           foundPage: finder?.follow(policy, uid, manifest),
           namespace,
           counters,
@@ -119,8 +129,10 @@ export function createPodReader(
         logReader.readLogTails(pod, scope, INTERVAL_SECONDS),
       ]);
       const [before, after] = [pages.at(-2), pages.at(-1)];
-      if (before === undefined || after === undefined) return logs;
-      return sumSamples([increase(before.totals, after.totals, INTERVAL_SECONDS), logs]);
+      const counted = before && after && increase(before.totals, after.totals, INTERVAL_SECONDS);
+      const sample = counted ? sumSamples([counted, logs]) : logs;
+      const rates = knownPods.get(pod.uid)?.probeRates;
+      return rates ? allowForProbes(sample, rates) : sample;
     },
 
     /**

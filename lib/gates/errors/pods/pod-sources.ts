@@ -6,6 +6,7 @@ import { findAddedContainers } from '../../../workloads/pod-additions.ts';
 import { isSidecarContainer } from '../../../workloads/pod-marks.ts';
 import type { Container, PodManifest } from '../../../workloads/pod-spec.ts';
 import type { MetricsPage } from '../../gate.ts';
+import type { ProbeRates, ProbeTest } from '../samples/probes.ts';
 
 const MAX_CONTAINERS = 3;
 /**
@@ -79,18 +80,30 @@ export function optsOutOfScrapes({ metadata }: PodManifest): boolean {
 /** The path of a URL in a command, such as `curl -f localhost:8080/status`. */
 const PATH_IN_COMMAND = /(?:localhost|127\.0\.0\.1)(?::[\w${}]{1,40})?(\/[^\s"';|]*)/;
 
+const DEFAULT_PROBE_SECONDS = 10;
+
 /** The paths that the probes of the app's containers request, without their queries. */
 export function listProbedPaths(manifest: PodManifest): readonly string[] {
   return appContainers(manifest)
     .flatMap((it) => [it.readinessProbe, it.livenessProbe, it.startupProbe])
-    .flatMap(
-      (probe) =>
-        probe?.httpGet?.path ??
-        PATH_IN_COMMAND.exec(probe?.exec?.command?.join(' ') ?? '')?.[1] ??
-        [],
-    )
-    .map((path) => path.replace(/^\/?/, '/').replace(/\?.*/s, ''))
-    .filter((path) => VALID_PATH.test(path));
+    .flatMap((probe) => findProbedPath(probe) ?? []);
+}
+
+function findProbedPath(probe: Container['readinessProbe']): string | undefined {
+  const inCommand = PATH_IN_COMMAND.exec(probe?.exec?.command?.join(' ') ?? '')?.[1];
+  const path = (probe?.httpGet?.path ?? inCommand)?.replace(/^\/?/, '/').replace(/\?.*/s, '');
+  return path !== undefined && VALID_PATH.test(path) ? path : undefined;
+}
+
+/** A TCP probe sends no request. Any command may send one. */
+export function findProbeRates(manifest: PodManifest, isProbe: ProbeTest): ProbeRates {
+  const probes = appContainers(manifest)
+    .flatMap((it) => [it.readinessProbe, it.livenessProbe])
+    .flatMap((probe) => (probe === undefined || probe.tcpSocket ? [] : probe));
+  const perSecond = (some: typeof probes) =>
+    some.reduce((sum, it) => sum + 1 / (it.periodSeconds ?? DEFAULT_PROBE_SECONDS), 0);
+  const unrecognized = probes.filter((it) => !it.grpc && !isProbe(` ${findProbedPath(it) ?? ''}`));
+  return { all: perSecond(probes), unrecognized: perSecond(unrecognized) };
 }
 
 /** Null if the path is not valid. */

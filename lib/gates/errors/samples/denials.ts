@@ -1,22 +1,16 @@
 /**
  * Recognizes denials: the answers, log lines and counters that say that a login was refused. They
  * are the expected result of a revocation, so a change of Secrets alone is judged without them.
+ * A block is a denial of a known client, such as 403. Any edit may intend that.
  * Logs are untrusted, so each expression must run in linear time.
  */
 
-import { type Sample, sumValues, type Tally } from './sample.ts';
+import { countAnswers, type Sample, sumValues, type Tally } from './sample.ts';
 import { SERVER_ERROR } from './statuses.ts';
 
+const BLOCKED_STATUSES = ['403', 'PermissionDenied', 'REFUSED'];
 /** As statuses.ts groups them. A counter with only the class `4xx` may be counting 401. */
-const DENIED_STATUSES = new Set([
-  '401',
-  '403',
-  '407',
-  '4xx',
-  'Unauthenticated',
-  'PermissionDenied',
-  'REFUSED',
-]);
+const DENIED_STATUSES = new Set([...BLOCKED_STATUSES, '401', '407', '4xx', 'Unauthenticated']);
 
 const LOGIN = String.raw`(?:auth(?:n|z|entic[a-z]{0,8}|ori[sz][a-z]{0,6})|log ?[io]ns?|sign ?in|credentials?|(?:ht)?passw(?:or)?ds?|sasl|jwt|(?:api|access|public) ?keys?)`;
 const REFUSAL = '(?:fail(?:ed|s|ures?)?|invalid|wrong|bad|incorrect|mismatch|rejected|required)';
@@ -43,6 +37,12 @@ const ABOUT_FILE =
   /\b(?:eacces|errno 13)\b|\(13: permission denied\)|\bopen \/\S{1,200}: permission denied/;
 
 const STRAY_SHARE = 0.01;
+/** Stray blocks explain no line. One block explains this many: a firewall logs each of its rules. */
+const BLOCK = { minShare: 0.1, maxLines: 4 };
+
+export function isBlockedStatus(group: string): boolean {
+  return BLOCKED_STATUSES.includes(group);
+}
 
 export function isDeniedStatus(group: string): boolean {
   return DENIED_STATUSES.has(group);
@@ -68,7 +68,33 @@ export const DENIED = 'denied';
 /** Moves the denials to where no signal fails the gate for them. */
 export function setDenialsAside(sample: Sample): Sample {
   if (!hasDenials(sample)) return sample;
-  const { tallies, lines, shapes, counters, denials } = sample;
+  const { tallies, denials } = sample;
+  return {
+    ...withoutDeniedLines(sample),
+    tallies: tallies.map((it) => ({
+      ...it,
+      answers: joinDenied(it.answers),
+      durations: mayDelayAnswers(sample, it) ? new Map() : it.durations,
+    })),
+    denials: { ...denials, setAside: sumValues(denials.shapes) },
+  };
+}
+
+/**
+ * A server may log a line such as `access forbidden by rule` with each block, or count it. Those
+ * lines must not fail the gate, because the statuses tell a deny list from a fault.
+ */
+export function setBlockLinesAside(sample: Sample): Sample {
+  const explainsLines = (tally: Tally) => {
+    const blocks = BLOCKED_STATUSES.reduce((sum, it) => sum + (tally.answers.get(it) ?? 0), 0);
+    const isFrequent = blocks > 0 && blocks >= BLOCK.minShare * countAnswers(tally);
+    return isFrequent && sumValues(sample.denials.shapes) <= BLOCK.maxLines * blocks;
+  };
+  return sample.tallies.some(explainsLines) ? withoutDeniedLines(sample) : sample;
+}
+
+function withoutDeniedLines(sample: Sample): Sample {
+  const { lines, shapes, counters, denials } = sample;
   const otherFailures = [...shapes.counts]
     .map(([shape, count]) => [shape, count - (denials.shapes.get(shape) ?? 0)] as const)
     .filter(([, count]) => count > 0);
@@ -76,11 +102,6 @@ export function setDenialsAside(sample: Sample): Sample {
   const deniedErrors = lines.source === undefined ? Math.min(lines.errors, denials.errorLines) : 0;
   return {
     ...sample,
-    tallies: tallies.map((it) => ({
-      ...it,
-      answers: joinDenied(it.answers),
-      durations: mayDelayAnswers(sample, it) ? new Map() : it.durations,
-    })),
     lines: { ...lines, errors: lines.errors - deniedErrors, calm: lines.calm + deniedErrors },
     shapes: {
       ...shapes,
@@ -91,7 +112,6 @@ export function setDenialsAside(sample: Sample): Sample {
       ...counters,
       counts: new Map(counters.counts.entries().filter(([name]) => !isAboutLogin(name))),
     },
-    denials: { ...denials, setAside: sumValues(denials.shapes) },
   };
 }
 

@@ -19,7 +19,7 @@ const DOUBT = anyOf(
 export const NEGATION = String.raw`(?<![\w.:/+=#-]|\d,)(?:no|0|zero|without) `;
 const COUNTED = '(?:errors?|fail(?:ed|ures?)|dropped|timeouts?)';
 /** A count of zero, or the setting of a timeout. The start of a date or an address is neither. */
-const NO_FAILURE = new RegExp(
+export const NO_FAILURE = new RegExp(
   [
     String.raw`${NEGATION}${COUNTED}\b`,
     String.raw`\b${COUNTED}:? (?:0|<?nil>?|null|none)(?![\w.:])`,

@@ -4,6 +4,8 @@
  * The text is untrusted, so each regular expression must run in linear time.
  */
 
+import type { Sample, Tally } from './sample.ts';
+
 export type ProbeTest = (lineOrLabels: string) => boolean;
 
 const CHECK = 'health(?:y|[_-]?check)?|a?live(?:ness)?|read(?:y|iness)|ping|up';
@@ -57,3 +59,21 @@ export function createProbeTest(ownPaths: readonly string[]): ProbeTest {
 }
 
 export const isUsualProbe: ProbeTest = createProbeTest([]);
+
+/** A pod's probes per second: all of them, and those that its log shows as traffic. */
+export type ProbeRates = { readonly all: number; readonly unrecognized: number };
+
+/** Two reads of a log overlap, and the kubelet sometimes probes early. */
+const PROBE_MARGIN = 1.5;
+/** Some monitor may scrape the app every 10 s. So does the gate, which a counter may count. */
+const SCRAPES_PER_SECOND = 0.1;
+
+/** Notes how many good answers of one pod's sample may not have gone to a client. */
+export function allowForProbes(sample: Sample, { all, unrecognized }: ProbeRates): Sample {
+  const perSecond = ({ isLog }: Tally) =>
+    isLog
+      ? PROBE_MARGIN * unrecognized + SCRAPES_PER_SECOND
+      : PROBE_MARGIN * all + 2 * SCRAPES_PER_SECOND;
+  const tallies = sample.tallies.map((it) => ({ ...it, probes: perSecond(it) * it.seconds }));
+  return tallies.length === 0 ? sample : { ...sample, tallies };
+}

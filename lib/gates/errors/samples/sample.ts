@@ -58,6 +58,8 @@ export type Tally = {
    * For each bound in seconds, the answers that took at most that long. The last bound is Infinity.
    */
   readonly durations: ReadonlyMap<number, number>;
+  /** This many good answers may have gone to probes and scrapes that were not recognized. */
+  readonly probes?: number;
 };
 
 /** Errors that belong to no request. `calm` counts the log entries of other levels. */
@@ -188,7 +190,8 @@ export function combine(a: Tally, b: Tally, sign: 1 | -1): Tally {
   for (const [bound, count] of b.durations) addTo(durations, bound, sign * count);
   // One unknown time makes the sum unknown.
   const seconds = a.seconds === 0 || b.seconds === 0 ? 0 : a.seconds + b.seconds;
-  return { ...a, answers, durations, seconds };
+  const probes = (a.probes ?? 0) + (b.probes ?? 0);
+  return { ...a, answers, durations, seconds, ...(probes > 0 && { probes }) };
 }
 
 function addLines(a: Lines, b: Lines): Lines {

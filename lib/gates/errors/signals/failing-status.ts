@@ -3,6 +3,7 @@
  * rejections such as 403. A lead is the canary's share of such responses minus that of stable.
  */
 
+import { isBlockedStatus } from '../samples/denials.ts';
 import { countAnswers } from '../samples/sample.ts';
 import { GOOD, SERVER_ERROR } from '../samples/statuses.ts';
 import {
@@ -34,6 +35,15 @@ export function rejections(status: string): Signal {
     minLead: PARTIAL_FAULTS.includes(status) ? 0.1 : 0.25,
     appliesTo: (canary, stable) => !hasExtraClient(canary, stable),
     count: countStatus(status),
+    ...(isBlockedStatus(status) && { isBlock: true, count: countBlocks(status) }),
+  };
+}
+
+function countBlocks(status: string): Signal['count'] {
+  return (side, stable, canary) => {
+    const { answers, probes = 0 } = side.statuses;
+    const served = (answers.get(GOOD) ?? 0) - probes;
+    return { ...countStatus(status)(side, stable, canary), served };
   };
 }
 

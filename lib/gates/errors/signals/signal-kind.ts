@@ -28,6 +28,8 @@ export type Signal = {
   readonly isFailure: boolean;
   /** One client, such as a scanner, can cause these errors. */
   readonly blamesClient?: true;
+  /** An edit may cause these errors on purpose, as a deny list does: see blocks.ts. */
+  readonly isBlock?: true;
   /** The signal to use instead when checking how a pod on stable behaved at startup. */
   readonly atStart?: Signal;
   /** Without this function, the signal counts in every interval. */
@@ -56,6 +58,8 @@ export type Count = Pick<Tally, 'source' | 'isLog' | 'seconds'> & {
   readonly requests: number;
   /** The most frequent shape of these errors. It is log text, so no message may quote it. */
   readonly shape?: string;
+  /** For a block: the good answers, minus those that probes may explain. It can be negative. */
+  readonly served?: number;
 };
 
 export const NO_COUNT: Count = { source: '', isLog: false, seconds: 0, errors: 0, requests: 0 };
@@ -86,6 +90,7 @@ export function addCounts(a: Count, b: Count): Count {
     errors: a.errors + b.errors,
     requests: a.requests + b.requests,
     seconds: a.seconds + b.seconds,
+    ...(b.served !== undefined && { served: (a.served ?? 0) + b.served }),
   };
 }
 
