@@ -79,7 +79,7 @@ const READ_BY_USERS: Entries = {
   ],
   copy: [
     'label of a ConfigMap or Secret',
-    "Marks the operator's copies. Include them in backups. They have the backup labels of their source.",
+    "Marks the operator's copies. Include those of ConfigMaps in backups. Those of Secrets are excluded.",
   ],
   generated: [
     'label of a ReloadPolicy',

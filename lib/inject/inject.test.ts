@@ -25,6 +25,33 @@ for (const { name, why, policy, pod, answer } of shapes()) {
   });
 }
 
+test("Velero's file system backup skips each emptyDir that the injection has made", () => {
+  const excludes = 'backup.velero.io/backup-volumes-excludes';
+  for (const { name, policy, pod } of shapes()) {
+    const annotations = { ...pod.metadata?.annotations, [excludes]: 'own' };
+    const marked = { ...pod, metadata: { ...pod.metadata, annotations } };
+    const injection = inject(marked, [policy], OPTIONS);
+    if (injection.kind !== 'injected') continue;
+    const listEmptyDirs = ({ spec }: PodManifest) =>
+      new Set(spec.volumes?.filter((it) => it.emptyDir).map((it) => it.name));
+    const added = listEmptyDirs(injection.pod).difference(listEmptyDirs(pod));
+    const excluded = new Set(injection.pod.metadata?.annotations?.[excludes]?.split(','));
+    assert.ok(excluded.isSupersetOf(added.add('own')), name);
+    assert.ok(!excluded.has('tmp'), name);
+  }
+});
+
+test("Velero's restore-wait stays first, and keeps its mounts", () => {
+  const { policy, pod } = nginxShape();
+  const first = inject(pod, [policy], OPTIONS);
+  assert.equal(first.kind, 'injected');
+  const volumeMounts = [{ name: 'web-config', mountPath: '/restores/web-config' }];
+  const wait = { name: 'restore-wait', volumeMounts };
+  const initContainers = [wait, ...(first.pod.spec.initContainers ?? [])];
+  const restored = { ...first.pod, spec: { ...first.pod.spec, initContainers } };
+  assert.deepEqual(inject(restored, [policy], OPTIONS), { ...first, pod: restored });
+});
+
 test("the sidecar's pull Secrets follow the pod's own, and none is named twice", () => {
   const { policy, pod } = nginxShape();
   const imagePullSecrets = [{ name: 'own' }, { name: 'both' }];

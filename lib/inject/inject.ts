@@ -73,6 +73,10 @@ export type Injection =
 /** A pod gets sidecars for at most this many policies, the oldest first. */
 const MAX_SIDECARS = 8;
 
+const VELERO_EXCLUDES = 'backup.velero.io/backup-volumes-excludes';
+/** Velero adds this init container in a restore. It waits for a file at the top of each volume. */
+const VELERO_RESTORER = 'restore-wait';
+
 const JOB_POD_MESSAGE =
   'the pod has restartPolicy Never or OnFailure, like a Job pod: it reads its ConfigMaps and Secrets directly, and is never reloaded';
 
@@ -258,17 +262,19 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
   const existingVolumes = new Set((spec.volumes ?? []).map(({ name }) => name));
   const adapt = (container: Container) =>
     withCommandHook(withReadOnlyMounts(container, filledNames, alreadyFilledNames), input);
-  const others = (spec.initContainers ?? []).filter(({ name }) => name !== input.container);
+  const initContainers = (spec.initContainers ?? []).filter(({ name }) => name !== input.container);
+  const restorers = initContainers.filter(({ name }) => name === VELERO_RESTORER);
+  const others = initContainers.filter(({ name }) => name !== VELERO_RESTORER);
   const written = input.writes === null ? filledNames : new Set([...filledNames, input.writes]);
+  const position = findPosition(others, written, findAddedContainers(pod));
+  const ownEmptyDirs = newVolumes.filter((it) => it.emptyDir).map(({ name }) => name);
   return {
-    ...pod,
+    ...excludeFromBackup(pod, [...filledNames, ...ownEmptyDirs]),
     spec: {
       ...spec,
       ...addPullSecrets(input),
       ...(signalTarget(input.handle) !== null && { shareProcessNamespace: true }),
-      initContainers: others
-        .map(adapt)
-        .toSpliced(findPosition(others, written, findAddedContainers(pod)), 0, sidecar),
+      initContainers: [...restorers, ...others.map(adapt).toSpliced(position, 0, sidecar)],
       containers: spec.containers.map(adapt),
       volumes: [
         ...(spec.volumes ?? []).map((volume) =>
@@ -278,6 +284,14 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
       ],
     },
   };
+}
+
+/** Velero copies no Secret volume, but each emptyDir. Ours have the files of Secrets. */
+function excludeFromBackup(pod: PodManifest, volumes: readonly string[]): PodManifest {
+  const { annotations } = pod.metadata ?? {};
+  const excluded = new Set([...(annotations?.[VELERO_EXCLUDES]?.split(',') ?? []), ...volumes]);
+  const marked = { ...annotations, [VELERO_EXCLUDES]: [...excluded].join(',') };
+  return { ...pod, metadata: { ...pod.metadata, annotations: marked } };
 }
 
 /**

@@ -104,18 +104,16 @@ export function pinPod(pod: PodManifest, options: PinOptions): PodManifest | nul
       liveMark = 'true';
       return isStableOf(source.name, name) ? name : objectFor(aliasesBySource, source);
     }
+    const isOurs = prefix !== null || isStableOf(source.name, name);
     if (kind === 'Secret' && liveSecrets.includes(source.name)) {
       liveMark ??= 'unwatched';
-      const isOurs = prefix !== null || isStableOf(source.name, name);
       return isOurs ? objectFor(aliasesBySource, source) : name;
     }
     // A required source that is absent keeps its name. The pod then waits for it, and starts as
     // soon as it is created.
     const isRequiredButAbsent = source.digest == null && !optional.has(`${kind}/${name}`);
     if (isRequiredButAbsent) return null;
-    // With kustomize's hash, no Secret has the short name, so a restored pod keeps this pin.
-    if (kind === 'Secret' && objectFor(aliasesBySource, source) === source.name)
-      pinnedSecrets.add(source.name);
+    if (kind === 'Secret') pinnedSecrets.add(isOurs ? objectFor(aliasesBySource, source) : name);
     return pinnedName(source.name, source.digest);
   });
   if (renamed === null) return null;

@@ -1,12 +1,12 @@
 /**
- * A restore brings back pods together with our copies of their Secrets, often before their policy.
- * A password may have been replaced since the backup. So such a pod reads the user's Secret, as it
- * would without us.
+ * A restore brings back pods, often before their policy. The backup usually lacks our copies of
+ * their Secrets, and a password may have been replaced since. So such a pod reads the user's Secret,
+ * as it would without us.
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { stableIn } from '../../crds/reload-policy-status.ts';
-import { SOURCES_MAX } from '../../crds/source.ts';
+import { SOURCES_MAX, withoutHash } from '../../crds/source.ts';
 import { isPinOf, isRevoked, isStableOf, pinnedName } from '../sources/revisions.ts';
 import {
   isSidecarContainer,
@@ -51,7 +51,8 @@ export function withoutRestoredPins(
   const kept = new Set(policies.flatMap(listPinsToKeep));
   const renamed = withRenamedSources(pod, (kind, object) =>
     kind === 'Secret' && !kept.has(object)
-      ? (secrets.find((name) => isPinOf(name, object)) ?? null)
+      ? (secrets.find((name) => isPinOf(name, object) || isPinOf(withoutHash(name), object)) ??
+        null)
       : null,
   );
   if (renamed === null) return pod;

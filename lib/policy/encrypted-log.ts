@@ -11,6 +11,7 @@ import { API_VERSION } from '../../crds/kind.ts';
 import type { ReloadStatus } from '../../crds/reload.ts';
 import { type Kube, type KubeObject, pathOf } from '../kube/client.ts';
 import { KubeError } from '../kube/errors.ts';
+import { BACKUP_EXCLUSIONS } from '../sources/backup-labels.ts';
 import type { AppLog } from '../workloads/pod-log.ts';
 
 export type EncryptedLog = NonNullable<ReloadStatus['log']>;
@@ -33,6 +34,7 @@ export async function encryptLog(
     ...TYPE,
     metadata: {
       generateName: `${name}-`,
+      labels: BACKUP_EXCLUSIONS,
       ownerReferences: [{ apiVersion: API_VERSION, kind: 'Reload', name, uid }],
     },
     spec: { pod, key: key.toString('hex') },

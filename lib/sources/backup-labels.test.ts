@@ -18,7 +18,7 @@ for (const [key, isCopied] of [
     const many = Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`a${i}`, 'x']));
     for (const kind of ['Secret', 'ConfigMap'] as const) {
       assert.equal(key in labelsForCopy(kind, { ...many, [key]: 'true' }, []), isCopied);
-      assert.deepEqual(labelsForCopy(kind, { [key]: 'true' }, [`${key}-`]), {});
+      assert.ok(!(key in labelsForCopy(kind, { [key]: 'true' }, [`${key}-`])));
     }
   });
 
@@ -32,4 +32,15 @@ test('an exclusion by annotation counts as a label, unless no label could look l
   const annotations = { ...skip, note: 'x', backup: 'not at night', 'Example.com/backup': 'no' };
   const labels = { team: 'shop' };
   assert.deepEqual(withBackupAnnotations({ labels, annotations }), { ...labels, ...skip });
+});
+
+test("a Secret's copy is excluded from backups, whatever labels the Secret has", () => {
+  const velero = 'velero.io/exclude-from-backup';
+  const many = Object.fromEntries(Array.from({ length: 9 }, (_, i) => [`a${i}/backup`, 'x']));
+  for (const labels of [{}, { [velero]: 'false' }, many]) {
+    const copied = labelsForCopy('Secret', labels, []);
+    assert.equal(copied[velero], 'true');
+    assert.equal(copied['stork.libopenstorage.org/skip-resource'], 'true');
+  }
+  assert.deepEqual(labelsForCopy('ConfigMap', {}, []), {});
 });

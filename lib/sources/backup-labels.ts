@@ -15,12 +15,21 @@ import type { Labels, Metadata } from '../kube/client.ts';
 export const BACKUP_LABEL =
   /(^|\/)(no-?)?backups?$|(exclu|skip|ignore|disable|not-).*backup|(backup|velero|kasten|k10|trilio|stash[.]|k8up|cloudcasa|stork).*(exclu|skip|ignore|disable)/i;
 
+/**
+ * Each copy of a Secret has these. The Secret itself may be excluded by its name, or by a label that
+ * we do not know.
+ */
+export const BACKUP_EXCLUSIONS: Labels = {
+  'velero.io/exclude-from-backup': 'true',
+  'stork.libopenstorage.org/skip-resource': 'true',
+};
+
 const MAX_BACKUP_LABELS = 8;
 
 export function pickBackupLabels(labels: Labels = {}): Labels {
   const found = Object.entries(labels).filter(([key]) => BACKUP_LABEL.test(key));
-  // Velero's label must not be crowded out.
-  const rank = ([key]: readonly [string, string]) => (key.startsWith('velero.io/') ? 0 : 1);
+  // The known labels must not be crowded out.
+  const rank = ([key]: readonly [string, string]) => (key in BACKUP_EXCLUSIONS ? 0 : 1);
   return Object.fromEntries(
     found.toSorted((a, b) => rank(a) - rank(b)).slice(0, MAX_BACKUP_LABELS),
   );

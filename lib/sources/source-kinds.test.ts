@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BACKUP_EXCLUSIONS } from './backup-labels.ts';
 import { labelsForCopy, ownBytes } from './source-kinds.ts';
 
 for (const [text, encoding, bytes] of [
@@ -44,10 +45,11 @@ test('a copy keeps user labels and drops tool labels, unless a rule overrides th
   );
 });
 
-test('the copy of a Secret has only the labels that a rule names', () => {
+test('the copy of a Secret has only the backup exclusions, and the labels that a rule names', () => {
   const labels = { team: 'shop', owner: 'alice', 'unknown.example/load': 'cluster' };
-  assert.deepEqual(labelsForCopy('Secret', labels, []), {});
+  assert.deepEqual(labelsForCopy('Secret', labels, []), BACKUP_EXCLUSIONS);
   assert.deepEqual(labelsForCopy('Secret', labels, ['team=none', 'owner', 'tier=config']), {
+    ...BACKUP_EXCLUSIONS,
     team: 'shop',
     owner: 'alice',
     tier: 'config',

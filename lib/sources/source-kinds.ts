@@ -10,7 +10,7 @@ import type { ApiFields } from '../kube/api-types.ts';
 import { type KubeObject, type Labels, type Metadata, pathOf } from '../kube/client.ts';
 import { MAX_REVISION_FILES } from '../protocol/protocol.ts';
 import { firstLine } from '../text/one-line.ts';
-import { pickBackupLabels } from './backup-labels.ts';
+import { BACKUP_EXCLUSIONS, pickBackupLabels } from './backup-labels.ts';
 import type { SourceFile, SourceKind } from './content.ts';
 
 /**
@@ -209,7 +209,8 @@ export function labelsForCopy(kind: SourceKind, source: Labels, rules: readonly 
       rules.includes(key) || !(rules.includes(`${key}-`) || isToolLabel(key, value)),
   );
   const allowed = copied.filter(([key]) => isAllowed(key)).slice(0, MAX_LABELS);
-  const forBackups = Object.entries(pickBackupLabels(source)).filter(
+  const marks = kind === 'Secret' ? { ...source, ...BACKUP_EXCLUSIONS } : source;
+  const forBackups = Object.entries(pickBackupLabels(marks)).filter(
     ([key]) => !rules.includes(`${key}-`),
   );
   return { ...addedLabels(rules), ...Object.fromEntries([...allowed, ...forBackups]) };

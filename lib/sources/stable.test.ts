@@ -233,6 +233,23 @@ test('a restore with another digest key finds stable, and that the live content 
   assert.equal(found?.live.get('ConfigMap/web'), sources[0]?.digest);
 });
 
+for (const [live, hold, what] of [
+  [webAndTls('bad', 'new'), { kind: 'refused', specs: [] }, "a ConfigMap's edit stays refused"],
+  [webAndTls('good', 'new'), null, 'a refusal of the Secret alone is forgotten'],
+] as const)
+  test(`after a restore without the copies of Secrets, ${what}`, async () => {
+    const store = aStore();
+    const { writeStable, loadStable } = createStables(store, keys, versionsOf(store));
+    const refused = { sources: live.sources, hold: { kind: 'refused', specs: [] } } as const;
+    await writeStable(owner('a'), webAndTls('good', 'old'), refused);
+    store.objects.delete(at('tls-stable').replace('configmaps', 'secrets'));
+    const found = await loadStable(owner('a'), [web, tls], live.sources);
+    assert.deepEqual([found?.content.name, found?.hold], [webAndTls('good', 'new').name, hold]);
+
+    store.put(at('web-stable'), { ...store.objects.get(at('web-stable')), data: { k: 'by hand' } });
+    assert.equal(await loadStable(owner('a'), [web, tls], live.sources), null);
+  });
+
 test('a relabelled stable copy of another policy is rejected', async () => {
   const store = aStore();
   const { loadStable, writeStable } = createStables(store, keys, versionsOf(store));

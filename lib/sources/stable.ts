@@ -104,6 +104,7 @@ type StableObject = {
   readonly source: Source;
   readonly name: string;
   readonly version: string | null;
+  readonly standIn: SourceContent | undefined;
 };
 
 /** The last read of a policy's objects. It keeps no content alive. */
@@ -202,25 +203,31 @@ export function createStables(
 
   /**
    * Returns null if a required source has no stable object, or if the objects belong to another
-   * policy or to different revisions.
+   * policy or to different revisions. Backups leave out the objects of Secrets, so a Secret without
+   * one may have its content from `standIns`.
    */
   async function loadStable(
     owner: StableOwner,
     sources: readonly Source[],
+    standIns: readonly SourceContent[] = [],
   ): Promise<StoredStable | null> {
     const objects = sources.map((source): StableObject => {
       const [name] = namesFor(owner, source);
-      return { source, name, version: versionOf(source.kind, owner.namespace, name) };
+      const version = versionOf(source.kind, owner.namespace, name);
+      const isLeftOut = version === null && source.kind === 'Secret';
+      const standIn = isLeftOut ? findSource(standIns, source) : undefined;
+      return { source, name, version, standIn };
     });
-    if (objects.some(({ source, version }) => version === null && !source.optional)) return null;
+    if (objects.some((it) => it.version === null && !it.source.optional && !it.standIn))
+      return null;
 
     const requestKey = JSON.stringify(
-      objects.map(({ source, name, version }) => [
+      objects.map(({ source, name, version, standIn }) => [
         source.kind,
         source.name,
         source.optional,
         name,
-        version,
+        version ?? standIn?.digest,
       ]),
     );
     const last = lastReads.get(keyOf(owner));
@@ -322,7 +329,14 @@ async function readStables(
   const live = new Map<string, string | null>();
   const revoked: SourceRef[] = [];
   let hold: LiveHold | null = null;
-  for (const { source, name, version } of objects) {
+  const isPartial = objects.some(({ standIn }) => standIn !== undefined);
+  let matchesRecords = true;
+  for (const { source, name, version, standIn } of objects) {
+    if (standIn !== undefined) {
+      contents.push(standIn);
+      live.set(`${source.kind}/${source.name}`, standIn.digest);
+      continue;
+    }
     const path = sourcePath(source.kind, namespace, name);
     const object = version === null ? null : await kube.get<SourceData>(path);
     if (object !== null) {
@@ -334,7 +348,9 @@ async function readStables(
     contents.push(content);
     const record = parseRecord(object?.metadata.annotations?.[RECORD_ANNOTATION]);
     live.set(`${source.kind}/${source.name}`, record.live);
-    hold ??= record.hold;
+    matchesRecords &&= record.stable === content.digest;
+    // If only a missing Secret was refused, there is nothing to go back to.
+    if (!isPartial || record.live !== record.stable) hold ??= record.hold;
     if (record.revoked !== undefined)
       revoked.push({ kind: source.kind, name: source.name, digest: record.revoked });
   }
@@ -342,8 +358,10 @@ async function readStables(
   if (origin === undefined) return null;
   const ownKey = keyPrint(digestKeys, namespace);
   const hasOtherKey = origins.every(({ key = ownKey }) => key !== ownKey);
+  // The signature covers the missing Secrets, too.
   const isTrusted =
     hasOtherKey ||
+    (isPartial && matchesRecords) ||
     origin.signature === signSources(origin, contents, digestKeys(namespace, 'signature'));
   if (!isTrusted) return null;
   return {

@@ -67,8 +67,8 @@ test('a Secret whose name was cut for its copy gets its whole name back', async 
   assert.equal(secretOf(await admit(aPinnedPod(name))), name);
 });
 
-test("a Secret with kustomize's hash keeps its pin, because no object has the short name", async () => {
-  assert.equal(secretOf(await admit(aPinnedPod('db-7c8d9bk4t2', 'db'))), `db-${OLD}`);
+test("a Secret gets kustomize's hash back, because no backup has our copy", async () => {
+  assert.equal(secretOf(await admit(aPinnedPod('db-7c8d9bk4t2', 'db'))), 'db-7c8d9bk4t2');
 });
 
 test('a repeated review keeps the pin that the first one has given', async () => {

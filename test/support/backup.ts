@@ -6,16 +6,18 @@ import { until } from './until.ts';
 
 /**
  * Deletes the app, its policy and our copies. The returned function restores some kinds as a backup
- * tool does: without the status, the uids, the owners and generateName.
+ * tool does: without the status, the uids, the owners and generateName. `hasAllCopies` is for a tool
+ * that ignores our exclusion labels.
  */
-export async function backUpAndDelete({ namespace, pods }: StartingWorkload) {
+export async function backUpAndDelete({ namespace, pods }: StartingWorkload, hasAllCopies = false) {
   type Item = { kind: string; metadata: { name: string; labels?: object; annotations?: object } };
   const run = (...args: string[]) => kubectl([...args, '-n', namespace]);
   const list = async (...args: string[]) =>
     (JSON.parse(await run('get', ...args, '-o', 'json')) as { items: Item[] }).items;
   const copies = ['secrets,configmaps', '-l', 'fleetreload.dev/copy'];
+  const included = copies.with(2, 'fleetreload.dev/copy,velero.io/exclude-from-backup!=true');
   const backup = [
-    ...(await list(...copies)),
+    ...(await list(...(hasAllCopies ? copies : included))),
     ...(await list('pods,rs,controllerrevisions,deployments,sts,rp')),
   ];
   await run('delete', 'reloadpolicies,deployments,sts,reloads', '--all', '--cascade=foreground');

@@ -18,6 +18,8 @@ pod:
     name: absent
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,extra,fleet-state
   spec:
     containers:
       - name: app

@@ -43,6 +43,8 @@ pod:
     name: added-since
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,mesh-conf
   spec:
     initContainers:
       - name: fleet-reload

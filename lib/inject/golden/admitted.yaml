@@ -58,6 +58,8 @@ pod:
         uid: 0f8fad5b-d9cb-469f-a165-70867728950e
         controller: true
         blockOwnerDeletion: true
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     containers:
       - name: nginx

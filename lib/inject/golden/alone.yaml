@@ -25,6 +25,8 @@ pod:
     name: alone
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     securityContext:
       runAsUser: 101

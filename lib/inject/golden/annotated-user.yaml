@@ -20,6 +20,7 @@ pod:
       app: web
     annotations:
       fleetreload.dev/run-as-user: 101:101
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     containers:
       - name: nginx

@@ -20,6 +20,8 @@ pod:
     name: closed-key
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: tls,fleet-state
   spec:
     securityContext:
       runAsUser: 999

@@ -21,6 +21,8 @@ pod:
     name: exec
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state,fleet-command-e53f3b4b
   spec:
     containers:
       - name: app

@@ -21,6 +21,8 @@ pod:
     name: host-network
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     hostNetwork: true
     dnsPolicy: ClusterFirstWithHostNet

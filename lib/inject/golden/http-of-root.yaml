@@ -19,6 +19,8 @@ pod:
     name: http-of-root
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     securityContext:
       runAsUser: 0

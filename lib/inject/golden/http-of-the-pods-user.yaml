@@ -21,6 +21,8 @@ pod:
     name: http-of-the-pods-user
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     shareProcessNamespace: false
     securityContext:

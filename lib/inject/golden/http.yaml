@@ -18,6 +18,8 @@ pod:
     name: http
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     containers:
       - name: app

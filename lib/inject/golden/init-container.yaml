@@ -24,6 +24,8 @@ pod:
     name: init-container
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     securityContext:
       runAsUser: 101

@@ -31,6 +31,8 @@ pod:
     name: items
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     securityContext:
       runAsNonRoot: true

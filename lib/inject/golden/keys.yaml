@@ -21,6 +21,8 @@ pod:
     name: keys
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: tls,fleet-state
   spec:
     containers:
       - name: app

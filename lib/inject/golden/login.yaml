@@ -31,6 +31,8 @@ pod:
     name: login
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     containers:
       - name: app

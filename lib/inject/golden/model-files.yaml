@@ -22,6 +22,8 @@ pod:
     name: fraud
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: pointer,fleet-state
   spec:
     containers:
       - name: triton

@@ -25,6 +25,8 @@ pod:
     name: nested-mount
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,tls,fleet-state
   spec:
     securityContext:
       runAsUser: 101

@@ -26,6 +26,8 @@ pod:
     name: nginx
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: web-config,fleet-state
   spec:
     automountServiceAccountToken: false
     securityContext:

@@ -22,6 +22,7 @@ pod:
       app: web
     annotations:
       fleetreload.dev/share-processes: "true"
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     securityContext:
       runAsUser: 101

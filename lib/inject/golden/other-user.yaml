@@ -24,6 +24,8 @@ pod:
     name: other-user
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     containers:
       - name: app

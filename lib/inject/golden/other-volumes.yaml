@@ -28,6 +28,8 @@ pod:
     name: other-volumes
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     containers:
       - name: app

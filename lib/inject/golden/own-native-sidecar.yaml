@@ -22,6 +22,8 @@ pod:
     name: own-native-sidecar
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     initContainers:
       - name: fleet-reload

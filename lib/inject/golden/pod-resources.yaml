@@ -21,6 +21,8 @@ pod:
     name: pod-resources
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     securityContext:
       runAsUser: 101

@@ -20,6 +20,8 @@ pod:
     name: port-taken
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     containers:
       - name: app

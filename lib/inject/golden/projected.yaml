@@ -25,6 +25,8 @@ pod:
     name: projected
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: all,fleet-state
   spec:
     securityContext:
       runAsUser: 101

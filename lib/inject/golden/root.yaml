@@ -19,6 +19,8 @@ pod:
     name: root
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     containers:
       - name: nginx

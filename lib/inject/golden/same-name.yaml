@@ -18,6 +18,8 @@ pod:
     name: same-name
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,tls,fleet-state
   spec:
     containers:
       - name: app

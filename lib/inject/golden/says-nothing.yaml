@@ -20,6 +20,8 @@ pod:
     name: says-nothing
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     containers:
       - name: nginx

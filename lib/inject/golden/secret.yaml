@@ -19,6 +19,8 @@ pod:
     name: secret
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: tls,fleet-state
   spec:
     containers:
       - name: nginx

@@ -27,6 +27,8 @@ pod:
     name: several-containers
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: conf,fleet-state
   spec:
     securityContext:
       runAsUser: 1000

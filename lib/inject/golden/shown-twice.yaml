@@ -20,6 +20,8 @@ pod:
     name: shown-twice
     labels:
       app: web
+    annotations:
+      backup.velero.io/backup-volumes-excludes: whole,part,fleet-state
   spec:
     containers:
       - name: app

@@ -61,7 +61,8 @@ export async function findEarlierStable(
   const pinned = isPinning ? await loadPinned(namespace, added, pods, context) : [];
   const hasPins = pinned instanceof Problem || pinned.length > 0;
   const isInUse = isPinning ? hasPins : pods.some((pod) => hasEarlierSidecar(pod, policy));
-  const recorded = await loadRecorded(policy, read, isInUse, context);
+  const standIns = pinned instanceof Problem ? [] : withKnownContent(live, pinned);
+  const recorded = await loadRecorded(policy, read, { isInUse, standIns }, context);
   if (recorded !== null) {
     if (stable === undefined) return recorded;
     const known = recorded.content.sources.filter(({ digest }) => digest !== null);
@@ -83,11 +84,11 @@ function hasEarlierSidecar(pod: Pod, { metadata }: ReloadPolicy): boolean {
 async function loadRecorded(
   policy: ReloadPolicy,
   read: Reading,
-  isInUse: boolean,
+  { isInUse, standIns }: { readonly isInUse: boolean; readonly standIns: readonly SourceContent[] },
   context: ObserveContext,
 ): Promise<EarlierStable | null> {
   const sources = sourcesOf(policy.spec.sources);
-  const stored = await context.revisions.loadStable(ownerOf(policy, context), sources);
+  const stored = await context.revisions.loadStable(ownerOf(policy, context), sources, standIns);
   if (stored === null) return null;
   const { namespace } = policy.metadata;
   const { hold, revoked, hasOtherKey } = stored;

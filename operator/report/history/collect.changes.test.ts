@@ -137,7 +137,7 @@ for (const [kind, object] of [
     const policy = aPolicy({ ...shop.state.policy?.status, memory: { names } });
     const spec = { ...policy.spec, handle: { fileWatch: {} } };
     shop.state.policy = { ...policy, spec } as unknown as ReloadPolicy;
-    const excluded = { 'velero.io/exclude-from-backup': 'true' };
+    const excluded = { 'no-backup': 'true' };
     for (const [labels, count] of [
       [{ [object]: excluded }, 3],
       [{}, 3],
@@ -147,13 +147,21 @@ for (const [kind, object] of [
       shop.collector.schedule('shop');
       await shop.pass(3_000);
       for (const field of ['labels', 'annotations'] as const) {
-        const marks = shop
-          .copies()
-          .map(({ metadata }) => metadata[field]?.['velero.io/exclude-from-backup']);
-        assert.deepEqual([marks.length, marks.filter(Boolean).length], [3, count]);
+        const countWith = (key: string) =>
+          shop.copies().filter(({ metadata }) => metadata[field]?.[key]).length;
+        assert.deepEqual([shop.copies().length, countWith('no-backup')], [3, count]);
+        assert.equal(countWith('velero.io/exclude-from-backup'), kind === 'Secret' ? 3 : 0);
       }
     }
   });
+
+test('an older copy of a deleted Secret is excluded from backups, too', async () => {
+  const shop = await aNamespace('Secret', 'old', 'new');
+  shop.collector.schedule('shop');
+  await shop.pass(3_000);
+  const marks = shop.copies().map((it) => it.metadata.labels?.['velero.io/exclude-from-backup']);
+  assert.deepEqual(marks, ['true', 'true']);
+});
 
 /**
  * The source `web` had these values, one each second. The last one has just become stable, and

@@ -26,7 +26,7 @@ export async function relabelCopies(
       await writeLabels(sourcePath(kind, namespace, name), wanted, context);
 }
 
-/** A copy whose source is gone keeps its labels. */
+/** A copy whose source is gone keeps its labels. That of a Secret still gets the exclusions. */
 export function findOutdatedLabels(
   namespace: string,
   kind: SourceKind,
@@ -35,20 +35,22 @@ export function findOutdatedLabels(
 ): readonly { readonly name: string; readonly wanted: Labels }[] {
   const bySource = Map.groupBy(copies, ({ metadata }) => metadata.annotations?.[SOURCE_ANNOTATION]);
   return [...bySource].flatMap(([source, ofSource]) => {
-    const wanted = source === undefined ? null : findWanted(namespace, kind, source, context);
-    if (wanted === null) return [];
-    const isOutdated = (marks?: Labels) => !isDeepStrictEqual(pickBackupLabels(marks), wanted);
-    return ofSource
-      .filter(({ metadata }) => isOutdated(metadata.labels) || isOutdated(metadata.annotations))
-      .map(({ metadata }) => ({ name: metadata.name, wanted }));
+    if (source === undefined) return [];
+    const live = findSourceLabels(namespace, kind, source, context);
+    if (live === null && kind !== 'Secret') return [];
+    return ofSource.flatMap(({ metadata: { name, labels = {}, annotations } }) => {
+      const wanted = pickBackupLabels(labelsForCopy(kind, live ?? labels, context.copyLabels));
+      const isOutdated = (marks?: Labels) => !isDeepStrictEqual(pickBackupLabels(marks), wanted);
+      return isOutdated(labels) || isOutdated(annotations) ? { name, wanted } : [];
+    });
   });
 }
 
-function findWanted(
+function findSourceLabels(
   namespace: string,
   kind: SourceKind,
   name: string,
-  { policies, backupLabelsOf, copyLabels }: ReportContext,
+  { policies, backupLabelsOf }: ReportContext,
 ): Labels | null {
   // With kustomize's hash, the object has another name than the source.
   const objects = policiesIn(policies.list(namespace)).map(({ status }) =>
@@ -58,8 +60,7 @@ function findWanted(
     .map((object) => backupLabelsOf(kind, namespace, object))
     .filter((labels) => labels !== null);
   if (found.length === 0) return null;
-  const labels = Object.fromEntries(found.flatMap((it) => Object.entries(it)));
-  return pickBackupLabels(labelsForCopy(kind, labels, copyLabels));
+  return Object.fromEntries(found.flatMap((it) => Object.entries(it)));
 }
 
 async function writeLabels(path: string, wanted: Labels, { kube, log }: ReportContext) {

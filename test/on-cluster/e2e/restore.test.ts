@@ -12,14 +12,32 @@ import { until } from '../../support/until.ts';
 const policy = { sources: [{ configMap: { name: 'web-config' } }, { secret: { name: 'db' } }] };
 
 story(
-  'restored pods that have started on a refused Secret go back to stable',
+  'restored pods on a refused Secret go back to stable, if the backup has its copy',
   async ({ namespace, cluster }) => {
     const shape = { replicas: 2, secret: secretWith('good'), policy };
     const testApp = await createStartingWorkload(namespace, shape, cluster);
     await testApp.apply(secretWith('bad'));
     await awaitRollback(testApp);
-    const restore = await backUpAndDelete(testApp);
+    const restore = await backUpAndDelete(testApp, true);
     await restore('Secret', 'ConfigMap', 'Pod', 'ReplicaSet', 'Deployment', 'ReloadPolicy');
+    await awaitStable(testApp);
+  },
+);
+
+story(
+  'a refused edit stays out after a restore without pods and copies of Secrets',
+  async (stage) => {
+    const shape = { replicas: 2, secret: secretWith('good'), policy };
+    const testApp = await createStartingWorkload(stage.namespace, shape, stage.cluster);
+    await testApp.edit('bad');
+    await awaitRollback(testApp);
+    const restore = await backUpAndDelete(testApp);
+    await restore('Secret', 'ConfigMap', 'ReloadPolicy');
+    await testApp.until(
+      'the policy has stable',
+      ({ stableRevision }) => stableRevision !== undefined,
+    );
+    await restore('Deployment');
     await awaitStable(testApp);
   },
 );

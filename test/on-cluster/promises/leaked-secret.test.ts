@@ -172,7 +172,7 @@ story('a value that was held back stays so if the policy is created again', asyn
 
 story('a restored pod gets the value that was rotated since its backup', async (stage) => {
   const testApp = await createTestApp(stage);
-  const restore = await backUpAndDelete(testApp);
+  const restore = await backUpAndDelete(testApp, true);
   await testApp.apply(secretWith('rotated'));
   await restore('Secret', 'ConfigMap', 'Pod');
   await until('both pods are Ready', () => testApp.pods().filter(isReady).length === 2);

@@ -10,7 +10,7 @@ import { scrape } from '../../support/scrape.ts';
 import { API, configOf, createShop, servingTemplate, workloadOf } from '../../support/shop.ts';
 import { story } from '../../support/story.ts';
 
-const EXCLUDED = 'velero.io/exclude-from-backup';
+const EXCLUDED = 'example.com/skip-backup';
 
 suite('with the defaults', { concurrency: true }, () => {
   story(
@@ -76,6 +76,7 @@ suite('with the defaults', { concurrency: true }, () => {
     assert.equal(await copies(`!${EXCLUDED}`), '');
     await shop.run('label', 'secret', 'key', `${EXCLUDED}-`);
     await shop.wait('no copy is excluded', async () => (await copies(EXCLUDED)) === '');
+    assert.equal(await copies('velero.io/exclude-from-backup!=true'), '');
     await shop.run('label', 'secret', 'key', `${EXCLUDED}=true`);
     await shop.wait('all copies are excluded', async () => (await copies(`!${EXCLUDED}`)) === '');
   });
