@@ -85,6 +85,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'A gate cannot be measured. Correct the gate, or the Secret that the message names. A corrected Secret can take two minutes to reach a sidecar. The canary keeps the edit meanwhile. `kubectl reload promote POLICY` skips the gate, and `abort` rolls back.',
   WebhookBlocked:
     'Follow [FleetReloadWebhookUnreachable](../operations/troubleshooting.md#fleetreloadwebhookunreachable).',
+  WebhookDown:
+    'New pods are not protected, and rollouts that replace pods wait. Follow [FleetReloadWebhookUnreachable](../operations/troubleshooting.md#fleetreloadwebhookunreachable).',
   WebhookUnreachable: 'Repair the webhook. The rollout continues when a new pod gets a pin.',
   PodUnpinnable:
     'The webhook cannot pin a new pod, for the reason in the message. Often the pod reads keys that `spec.sources[].keys` leaves out. Fix that, and delete the pod.',
@@ -260,8 +262,6 @@ export const ADVICE_ON_PODS: Readonly<
     'The pods have the new files. If the app does not reread them, restart it when that is safe.',
   Unread:
     'The pods run the old content of these files, and nothing has tested the new content. Restart one pod first. To have such edits replace pods, list the keys in `handle.restartOn.keys`, or annotate a workload without a written policy with `fleetreload.dev/delivery=Restart`.',
-  WebhookDown:
-    'No pod of the webhook is Ready. Follow [FleetReloadWebhookUnreachable](../operations/troubleshooting.md#fleetreloadwebhookunreachable).',
   PinLeftOver:
     'The delivery has changed to one without restarts. Older pods still have a pin, and do not receive edits. Delete them when a restart is safe, or run `kubectl rollout restart`. To have pods replaced for each edit, annotate the workload with `fleetreload.dev/delivery=Restart`.',
   WorkloadMissing:

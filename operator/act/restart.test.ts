@@ -115,10 +115,21 @@ test('a DaemonSet loses no further pod until the watch shows our last delete', a
   assert.deepEqual(evicted, ['agent-1', 'agent-2']);
 });
 
+for (const [situation, expected, title] of [
+  [{}, [], 'no pod goes if the webhook has just stopped answering'],
+  [{ isWebhookAway: true }, ['web-1'], 'a pod goes if the plan knows that the webhook is away'],
+  [{ isLeaving: true }, ['web-1'], 'a policy leaves its pods without the webhook'],
+] as const)
+  test(title, async () => {
+    const { evict, evicted } = aCluster({}, { isAnswering: false, situation });
+    assert.equal(await evict('web-1'), expected.length === 0 ? 1_000 + 5_000 : null);
+    assert.deepEqual(evicted, expected);
+  });
+
 /** `errors` fails the removal of the named pods. `evict` returns the time to retry, or null. */
 function aCluster(
   errors: Readonly<Record<string, KubeError>>,
-  { isLabelled = true, generation = 1 } = {},
+  { isLabelled = true, generation = 1, isAnswering = true, situation = {} } = {},
 ) {
   const evicted: string[] = [];
   const writes: string[] = [];
@@ -142,6 +153,7 @@ function aCluster(
       patch: async (path: string) => writes.push(`patch ${path}`),
     },
     slots: { offer() {} },
+    webhook: { isAnswering: async () => isAnswering },
     lead: { isLeading: () => true },
     log: { info: (fields: object) => logged.push(fields) },
     now: () => 1_000,
@@ -165,6 +177,7 @@ function aCluster(
       selected,
       references: null,
       situation: {
+        ...situation,
         source: { kind: 'present' },
         workloads: [{ name: AGENT.key, ownPace: 'Unbounded', generation: 1 }],
       },

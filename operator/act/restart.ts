@@ -126,7 +126,8 @@ export async function restart(
   offerSlots(observed, planned, restarts, context);
   const { policy, selected } = observed;
   const refused = new Map<string, string>();
-  const replace = withoutOutdated(observed, restarts.replace, context);
+  const due = withoutOutdated(observed, restarts.replace, context);
+  const replace = due.length > 0 && (await hasLostWebhook(observed, context)) ? [] : due;
   let isDone = replace.length === restarts.replace.length;
   for (const step of listSteps(observed, { ...restarts, replace }, context)) {
     const pod = selected.find(({ uid }) => uid === step.uid);
@@ -140,6 +141,15 @@ export async function restart(
   }
   context.cache.unreplaced.set(policy.metadata.uid, refused);
   return isDone ? null : context.now() + RETRY_MS;
+}
+
+/**
+ * The plan counts on the webhook to pin the successors, but the webhook does not answer. The
+ * planner learns that from the leader's next polls, and then decides which pods may still go.
+ */
+async function hasLostWebhook({ situation }: Observed, { webhook }: ActContext): Promise<boolean> {
+  if (situation.isWebhookAway || situation.isLeaving) return false;
+  return !(await webhook.isAnswering());
 }
 
 /** The pods that we have already deleted, and that the watch still shows as they were. */

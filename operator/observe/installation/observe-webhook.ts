@@ -14,6 +14,8 @@ export type WebhookHealth = {
   readonly port: number;
   /** Null until this leader has found out. */
   readonly state: () => WebhookState | null;
+  /** Asks now, because `state` lags by up to a minute. True if the probe is rejected. */
+  readonly isAnswering: () => Promise<boolean>;
 };
 
 export function isWebhookAway(state: WebhookState | null): boolean {

@@ -50,13 +50,14 @@ export function holdByNoRoom(snapshot: Snapshot): Hold | null {
  * webhook. Renewals and urgent edits wait too: a successor would read all live sources, even a
  * refused edit, and could not be rolled back.
  */
-export function holdByBlockedWebhook(snapshot: Snapshot): Hold | null {
-  const { blockedWebhookPort, candidate, replacesPods, pods, isLeaving } = snapshot;
-  if (blockedWebhookPort === undefined || candidate === null) return null;
+export function holdByWebhook(snapshot: Snapshot): Hold | null {
+  const { isWebhookAway, blockedWebhookPort, candidate, replacesPods, pods, isLeaving } = snapshot;
+  if (!isWebhookAway || candidate === null) return null;
   if (!replacesPods || isLeaving || isNextStart(snapshot)) return null;
   const needsPin = (pod: TargetPod) =>
     pod.managed && !pod.pin?.needsUnpin && !runsCandidate(pod, snapshot);
   if (!pods.some(needsPin)) return null;
+  if (blockedWebhookPort === undefined) return holdIndefinitely({ reason: 'WebhookDown' });
   return holdIndefinitely({ reason: 'WebhookBlocked', text: String(blockedWebhookPort) });
 }
 
@@ -75,8 +76,8 @@ export function holdByUnpinnedPods(snapshot: Snapshot): Hold | null {
   }
   const unpinned = unpinnedSince(pods, startedAt);
   if (unpinned === null) return null;
-  const blocked = holdByBlockedWebhook(snapshot);
-  if (blocked !== null) return blocked;
+  const knownCause = holdByWebhook(snapshot);
+  if (knownCause !== null) return knownCause;
   // At `nextTestAt`, one pod is replaced to test the webhook. The hold lasts until a pin appears.
   const { reason, nextTestAt } = unpinned;
   return now < nextTestAt ? holdUntil(reason, nextTestAt) : holdIndefinitely(reason);

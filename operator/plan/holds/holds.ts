@@ -29,18 +29,19 @@ import {
   isChangingTarget,
   isGoingBack,
   isRevert,
+  liveRevision,
   recallFailure,
   type Snapshot,
 } from '../state/index.ts';
 import { holdStartByArgo } from './argo-holds.ts';
 import { type Hold, holdIndefinitely, holdUntil } from './create-hold.ts';
 import {
-  holdByBlockedWebhook,
   holdByConflict,
   holdByLogin,
   holdByNoRoom,
   holdBySources,
   holdByUnpinnedPods,
+  holdByWebhook,
   holdStartByUnpinnedPods,
 } from './fault-holds.ts';
 import { holdByFleet, holdStartByFleet } from './fleet-holds.ts';
@@ -80,14 +81,18 @@ const STOPS: readonly Row[] = [
 const HOLDS: readonly Row[] = [
   { start: null, rollout: holdByConflict, back: holdByConflict },
   { start: holdBySources, rollout: holdBySources, back: null },
-  { start: holdStartByUnpinnedPods, rollout: holdByUnpinnedPods, back: null },
+  {
+    start: holdStartByUnpinnedPods,
+    rollout: holdByUnpinnedPods,
+    back: unlessLive(holdByUnpinnedPods),
+  },
   ...STOPS,
   { start: null, rollout: holdByFailure, back: holdByFailure },
   { start: null, rollout: holdByRefusedCandidate, back: null },
   { start: holdStartByPausedWorkload, rollout: holdByPausedWorkload, back: null },
   { start: holdStartByArgo, rollout: null, back: null },
   { start: holdByPacing, rollout: null, back: null },
-  { start: null, rollout: holdByBlockedWebhook, back: null },
+  { start: null, rollout: holdByWebhook, back: unlessLive(holdByWebhook) },
   { start: null, rollout: holdByNoRoom, back: holdByNoRoom },
   { start: holdStartByTurn, rollout: holdByTurn, back: null },
   { start: null, rollout: holdByNextRevision, back: null },
@@ -188,6 +193,15 @@ function holdByWindow({ window }: Snapshot, cause: Cause): Hold | null {
  */
 function unlessAtZero(findHold: FindHold): FindHold {
   return (snapshot, cause) => (isTriedOnFirstPods(snapshot) ? null : findHold(snapshot, cause));
+}
+
+/**
+ * Skips a hold if the sources have the candidate. After a revert, a pod without a pin reads the
+ * right content. After an undo, it would read the undone edit.
+ */
+function unlessLive(findHold: FindHold): FindHold {
+  return (snapshot, cause) =>
+    snapshot.candidate === liveRevision(snapshot.source) ? null : findHold(snapshot, cause);
 }
 
 /** The candidate has failed. It waits for a person, or for its pods to recover. */

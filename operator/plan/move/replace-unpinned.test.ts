@@ -1,4 +1,4 @@
-/** A pod has missed its pin, and reads its config once. Then the edit is reverted. */
+/** A pod has missed its pin, and reads its config once. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -29,3 +29,17 @@ for (const [fields, ageMs, count, what] of [
     );
     assert.equal(plan({ ...situation, pods }).restarts?.replace.length, count);
   });
+
+test('a pod that missed its pin is the next canary, so the last good pod stays', async () => {
+  // A hash of the edit orders the other pods, so several edits are tried.
+  for (const text of ['good 3', 'good 4', 'good 5', 'good 6', 'good 7', 'good 8']) {
+    const fake = await aRestartingCluster(2, 'good 1', 'Deployment');
+    await fake.runs(60);
+    fake.cluster.webhook = 'unreachable';
+    fake.change(fake.pods[0]?.uid ?? '', { terminating: true });
+    await fake.runs(30);
+    fake.text = text;
+    await fake.runs(600);
+    assert.deepEqual([fake.with('good 1'), fake.with('live')], [1, 1], text);
+  }
+});

@@ -120,7 +120,7 @@ function mayHaveRead(
 export function podToTestWebhook(view: View): readonly TargetPod[] {
   const { pods, now, rollout } = view;
   if (!isActive(rollout) || rollout.startedAt === null) return [];
-  if (view.blockedWebhookPort !== undefined) return [];
+  if (view.isWebhookAway) return [];
   const due = firstPodIfDue(unpinnedSince(pods, rollout.startedAt), now);
   const lacksBudget = due.some(isServing) && limitReplacements(view, due).length === 0;
   if (!lacksBudget) return due;
@@ -135,12 +135,12 @@ export function podToTestWebhook(view: View): readonly TargetPod[] {
 }
 
 /**
- * Behind a blocked webhook, each successor reads the live sources. That helps only a pod that
+ * While the webhook is away, each successor reads the live sources. That helps only a pod that
  * should have their content and lacks it, as after a revert.
  */
 export function isReplacedInVain(view: View, pod: TargetPod, assigned?: Revision): boolean {
   const { pin } = pod;
-  if (view.blockedWebhookPort === undefined || view.isLeaving || pin?.isLeftover) return false;
+  if (!view.isWebhookAway || view.isLeaving || pin?.isLeftover) return false;
   const live = liveRevision(view.source);
   const hasLiveContent = readsAllOf(pod, live) && !pin?.mayBeOlder;
   return hasLiveContent || assigned !== live;

@@ -20,6 +20,7 @@ import {
   isSince,
   isUnreported,
   isYetToServe,
+  missedItsPin,
   reloadsInPlace,
   runsOrIsAskedFor,
   stablePods,
@@ -41,11 +42,13 @@ const GROUPS = {
   lacksTemplate: 1,
   /** The pod has an earlier edit. Taking it again lets a burst of edits use one canary. */
   offStable: 2,
-  usual: 3,
+  /** The pod may have read an edit. If the webhook is still away, no good pod is lost. */
+  missedPin: 3,
+  usual: 4,
   /** The pod was created during the rollout, or a gate needs it on stable: see `freshPods`. */
-  late: 4,
+  late: 5,
   /** The pod must not be replaced. */
-  blocked: 5,
+  blocked: 6,
 };
 
 /**
@@ -193,8 +196,15 @@ function groupOf(snapshot: Snapshot, pod: TargetPod, fresh: readonly TargetPod[]
   // The pod lacks the candidate's template or pin, and has left stable already.
   if (pod.isBehind && revision !== snapshot.stable)
     return revision === snapshot.candidate ? GROUPS.lacksTemplate : GROUPS.offStable;
+  if (missedPinBeforeRollout(snapshot, pod)) return GROUPS.missedPin;
   if (isLate(pod, snapshot.rollout) || fresh.includes(pod)) return GROUPS.late;
   return isOnSuperseded(pod, snapshot) ? GROUPS.offStable : GROUPS.usual;
+}
+
+/** A pod that is older than stable may be older than the policy, too. */
+function missedPinBeforeRollout({ state, rollout }: Snapshot, pod: TargetPod): boolean {
+  if (!missedItsPin(pod) || isSince(pod.bornAt, rollout.startedAt ?? 0)) return false;
+  return pod.bornAt > (state.stable?.since ?? Infinity);
 }
 
 /** An ordered StatefulSet would not create the pod again while a lower one fails. */

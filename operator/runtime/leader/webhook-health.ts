@@ -31,11 +31,13 @@ const WEBHOOK_PODS = { labelSelector: 'app.kubernetes.io/name=fleet-reload-webho
 const POLLS_NEEDED = { reached: 1, down: 2, blocked: 3, unknown: 3 };
 
 export function createWebhookHealth(options: WebhookHealthOptions) {
-  const { namespace, port, onChange, log, time } = options;
+  const { kube, namespace, port, onChange, log, time } = options;
   const stopping = new AbortController();
   let state: WebhookState | null = null;
   let lastSeen: WebhookState | null = null;
   let pollsInRow = 0;
+  /** Concurrent reconciles share one probe. */
+  let probe: Promise<boolean> | null = null;
   const queue = createQueue({
     workers: 1,
     time,
@@ -56,6 +58,12 @@ export function createWebhookHealth(options: WebhookHealthOptions) {
   return {
     port,
     state: () => state,
+    isAnswering: (): Promise<boolean> => {
+      probe ??= probeWebhook(kube, namespace, stopping.signal)
+        .catch(() => true)
+        .finally(() => (probe = null));
+      return probe;
+    },
     stop: () => {
       stopping.abort();
       return queue.stop();

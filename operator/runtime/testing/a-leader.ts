@@ -117,7 +117,7 @@ export function setUp(
     templatesOf: () => [],
     slots: { offer() {}, limit() {}, hold() {} },
     gates: { keep() {}, async keepBaseline() {}, measured: () => null, warnOfServers: () => [] },
-    webhook: { port: 9443, state: () => 'reached' },
+    webhook: { port: 9443, state: () => 'reached', isAnswering: async () => true },
     checks: { verdictOn: () => ({ kind: 'passed' }), hasFailed: () => false },
     link: { report: () => undefined, assign() {}, withdraw() {}, tellSeen: () => false },
     sources: {

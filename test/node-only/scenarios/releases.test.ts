@@ -209,7 +209,8 @@ async function perform(
       };
       fake.reconcile();
       const { rollout, wave, since } = fake.last?.measure ?? assert.fail('nothing is measured');
-      const found = measurementOf(rest === 'no more' ? 'alike' : 'worse', ['all fail'], fake.now);
+      const kind = { 'no more': 'alike', maybe: 'suspect' }[rest] ?? 'worse';
+      const found = measurementOf(kind, ['all fail'], fake.now);
       fake.measured = { rollout, wave, since, measurements: new Map([['errors', [found]]]) };
       return;
     }

@@ -101,7 +101,7 @@ export function contextOf(
     autoscalers: { list: () => [] },
     copyLabels: [],
     backupLabelsOf: () => null,
-    webhook: { port: 9443, state: () => 'reached' },
+    webhook: { port: 9443, state: () => 'reached', isAnswering: async () => true },
     checks: { verdictOn: () => ({ kind: 'passed' }), hasFailed: () => false },
     gates: {
       keep: gates.keep,

@@ -312,6 +312,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story:
       'replicas=2 : bad-release+image rest webhook=0 3 scale=0 3 scale=2 32 webhook=2 10 revert',
   },
+  // The last good pod stays if the webhook dies in a bake, also when the next edit comes.
+  'webhook-dies-in-a-bake': {
+    story: 'replicas=2 bake=30 : bad-edit 5 webhook=0 40 bad-edit 20 webhook=2 10 revert',
+    copies: 4,
+  },
   // A DaemonSet with a refused template leaves a node whose labels changed, also without a leader.
   'daemon-set-without-leader': {
     story:

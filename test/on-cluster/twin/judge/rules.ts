@@ -6,7 +6,7 @@
 
 import { CALLER, isBad, isGood, isMismatch } from '../story/commits.ts';
 import { asksForRestarts, maxSurge, maxUnavailable, mustKeepItsPods } from '../story/shape.ts';
-import { hasChange } from '../story/story.ts';
+import { changesTemplate, hasChange } from '../story/story.ts';
 import { followsGit, isAfterUndo, isRefused, type Sample } from './facts.ts';
 import { countWithData, isRevocation, listRedRuns } from './harms.ts';
 import { type PodView, readyPods, type View } from './view.ts';
@@ -81,6 +81,18 @@ export const RULES: readonly Rule[] = [
     isBroken: ({ ours, others, git }) =>
       isBad(git.value) &&
       [ours, ...others].every(({ pods }) => pods.some(({ value }) => value === git.value)),
+  },
+  {
+    rule: 'blast',
+    message: 'bare edits took the last good pod while the webhook was away',
+    toleranceSeconds: 1,
+    applies: ({ isWebhookAway, limit, git, actions }) =>
+      isWebhookAway &&
+      limit === 'outage' &&
+      git.replicas > 1 &&
+      actions.every((it) => it.verb === 'apply' && !changesTemplate(it)),
+    floor: 100,
+    isBroken: ({ ours }) => countBad(ours.pods) === ours.pods.length,
   },
   {
     rule: 'rollback',
