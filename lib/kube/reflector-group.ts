@@ -33,6 +33,7 @@ type StartedReflector = {
   /** When the first list was complete, or null. */
   syncedAt: number | null;
   readonly isCurrent: () => boolean;
+  readonly isStale: () => boolean;
   /** Resolves when `watchLast` need not wait for this collection any more. */
   readonly ready: Promise<unknown>;
   /** Resolves when the namespace is given up, because this list is forbidden. */
@@ -70,6 +71,9 @@ export function createReflectors(
     seesSince: (name: string, namespace: string) => find(name, namespace)?.syncedAt ?? null,
     /** Whether the collection follows the API server right now, for the namespace. */
     isCurrent: (name: string, namespace: string) => find(name, namespace)?.isCurrent() ?? false,
+    /** Whether a collection of the namespace is waiting for its list after an outage. */
+    isStale: (namespace: string): boolean =>
+      started.some((it) => (it.scope === null || it.scope === namespace) && it.isStale()),
     /** Resolves when every collection is synced or forbidden. */
     known: async (): Promise<void> => void (await Promise.all(missing.keys())),
     /** The collections that are not synced yet, such as `pods in shop`. */
@@ -120,6 +124,7 @@ export function createReflectors(
       scope,
       syncedAt: null,
       isCurrent: store.isCurrent,
+      isStale: store.isStale,
       ready,
       givenUp,
     };

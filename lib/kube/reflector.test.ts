@@ -186,16 +186,56 @@ test('a streaming list that closes before its end bookmark falls back to a paged
   assert.equal(store.list().length, 2);
 });
 
-test('a stalled watch is aborted and reopened', async (t) => {
+test('a stalled watch is aborted, and a new list follows', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const { server, store } = start(t, {}, { stallMs: 60_000 });
   const first = await server.streamList();
   await store.synced;
   t.mock.timers.tick(60_000);
   const second = await server.nextWatch();
-  assert.equal(second.query.resourceVersion, '5');
+  assert.equal(second.query.sendInitialEvents, true);
   assert.equal(first.signal.aborted, true);
   assert.equal(store.health().stalls, 1);
+});
+
+for (const [statuses, serverVersion, expected, title] of [
+  [[], '5', '5', 'a broken watch resumes if the server has reached our version'],
+  [[], '4', undefined, 'a server that is behind our version was restored, and is listed again'],
+  [
+    [503, 503],
+    '9',
+    undefined,
+    'a server that was down may have been restored, and is listed again',
+  ],
+  [[429, 429, 429], '9', '5', 'a busy server gets no new list'],
+] as const)
+  test(title, async (t) => {
+    const { server, store, expectChanges } = start(t);
+    const first = await server.streamList(added('a', '5'));
+    await expectChanges('added shop/a');
+    await store.synced;
+    server.version = serverVersion;
+    for (const status of statuses) server.refuseNext(refusalOf('WATCH', status, null));
+    first.cut();
+    const next = await server.nextWatch();
+    assert.equal(next.query.resourceVersion, expected);
+    assert.equal(store.isStale(), expected === undefined);
+    if (expected !== undefined) return;
+    next.send(added('a', '2'), endOfListAt(serverVersion));
+    await expectChanges('changed shop/a');
+    await until('the copy is fresh', () => !store.isStale());
+    assert.equal(store.get('shop/a'), '2');
+  });
+
+test('a list that is forbidden after an outage does not keep its readers waiting', async (t) => {
+  const { server, store } = start(t);
+  const first = await server.streamList();
+  await store.synced;
+  for (const status of [503, 503]) server.refuseNext(refusalOf('WATCH', status, null));
+  server.refuseNext(refusalOf('WATCH', 403, { kind: 'Status', reason: 'Forbidden' }));
+  first.cut();
+  assert.equal((await server.nextWatch()).query.sendInitialEvents, true);
+  assert.deepEqual([store.isStale(), store.isCurrent()], [false, false]);
 });
 
 test('the watch timeout is shorter than the stall timeout', async (t) => {
@@ -227,12 +267,12 @@ test('a version that expired in an outage resets the backoff, but one that keeps
   const expired = { type: 'ERROR', object: { kind: 'Status', code: 410 } };
   const first = await server.streamList();
   await store.synced;
-  for (const status of [503, 503, 410]) server.refuseNext(refusalOf('WATCH', status, null));
+  for (const status of [503, 410]) server.refuseNext(refusalOf('WATCH', status, null));
   first.cut();
   (await server.streamList()).send(expired);
   (await server.streamList()).send(expired);
   await server.nextWatch();
-  assert.deepEqual(waits, [1, 2, 4, 1, 2, 4]);
+  assert.deepEqual(waits, [1, 2, 1, 2, 4]);
 });
 
 test('the copy is current once a watch is open again, or once a due list is complete', async (t) => {
@@ -419,6 +459,8 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
   };
   const server = {
     maxItems: 500,
+    /** The answer to a list of one object, which only asks for the version. */
+    version: '1000',
     pages: [] as List<unknown>[],
     listed,
     nextWatch,
@@ -433,6 +475,8 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
     kube: {
       watch,
       list: async (_: string, { query }: CallOptions = {}) => {
+        if (query?.['limit'] === 1)
+          return { metadata: { resourceVersion: server.version }, items: [] };
         listed.push(query ?? {});
         if (Number(query?.['limit']) > server.maxItems)
           throw new KubeError('too large', { status: null, reason: 'AnswerTooLarge' });

@@ -1,6 +1,10 @@
 /**
  * A reflector lists a collection and then watches it, to keep a local copy up to date, as in
  * client-go.
+ *
+ * After a restore of etcd, the API server accepts a watch from a version that it has not reached,
+ * and sends no event until it has. So a copy that may be from before a restore is "stale", and is
+ * listed again.
  */
 
 import { addAbortListener } from 'node:events';
@@ -61,6 +65,8 @@ const NEW_RIGHT_RETRIES_MS = [50, 100, 200, 400];
  * within these limits.
  */
 const BRIEF_DELAY = { maxFailures: 3, maxWaitMs: 5_000 };
+/** A restore takes the API server down for longer than this many tries. */
+const FAILURES_OF_RESTORE = 3;
 const PAGE_SIZE = 500;
 /**
  * Options that list by a watch: an ADDED event for each object, then a bookmark. Neither side has
@@ -79,6 +85,8 @@ export type Store<T> = {
   readonly isSynced: () => boolean;
   /** False from a failure until a new watch is open, and while a list is due. */
   readonly isCurrent: () => boolean;
+  /** The copy may be from before a restore of etcd, and its new list is not complete. */
+  readonly isStale: () => boolean;
   /** The resourceVersion of the copy; null before the first list, and while a new list is due. */
   readonly resourceVersion: () => string | null;
   readonly health: () => Health;
@@ -114,6 +122,7 @@ type Reflector = {
   isSynced: boolean;
   /** No watch has opened since the last failure. */
   isCutOff: boolean;
+  isStale: boolean;
   failuresInARow: number;
 };
 
@@ -154,6 +163,7 @@ export function reflect<R extends KubeObject, T>(
     version: null,
     isSynced: false,
     isCutOff: false,
+    isStale: false,
     failuresInARow: 0,
   };
 
@@ -165,6 +175,7 @@ export function reflect<R extends KubeObject, T>(
     synced: synced.promise,
     isSynced: () => reflector.isSynced,
     isCurrent: () => !reflector.isCutOff && reflector.version !== null,
+    isStale: () => reflector.isStale,
     resourceVersion: () => reflector.version,
     health: () => ({ ...reflector.health }),
     ended: begin.then(() => runUntilAborted(reflector)).finally(() => synced.reject(signal.reason)),
@@ -212,6 +223,7 @@ function listAndWatchWithNewRight(reflector: Reflector): Promise<void> {
 /** Lists if a list is due, and then watches until the stream ends. */
 async function listAndWatch(reflector: Reflector): Promise<void> {
   const { path, signal, log } = reflector.options;
+  if (reflector.isCutOff && (await isAheadOfServer(reflector))) markStale(reflector);
   if (reflector.version !== null) reflector.health.reconnects += 1;
   try {
     await watchOnce(reflector);
@@ -226,6 +238,34 @@ async function listAndWatch(reflector: Reflector): Promise<void> {
     await listPages(reflector);
     await watchOnce(reflector);
   }
+}
+
+/** False if the server does not answer: the watch that follows fails, too. */
+async function isAheadOfServer({ options, version }: Reflector): Promise<boolean> {
+  if (version === null) return false;
+  const { kube, path, query, signal } = options;
+  try {
+    const callOptions = { query: { ...query, limit: 1 }, metadataOnly: true, signal };
+    const { metadata } = await kube.list(path, callOptions);
+    return BigInt(metadata.resourceVersion) < BigInt(version);
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * The server has been down or silent. Its version may have caught up with ours since a restore, so
+ * only a list can tell. A restarted server usually demands that list anyway.
+ */
+function mayMissRestore({ isCutOff, failuresInARow }: Reflector, error: unknown): boolean {
+  if (!(error instanceof KubeError) || error.kind !== 'outage' || error.status === 429)
+    return false;
+  return error.reason === 'Stalled' || (isCutOff && failuresInARow >= FAILURES_OF_RESTORE);
+}
+
+function markStale(reflector: Reflector): void {
+  reflector.version = null;
+  reflector.isStale = true;
 }
 
 /** Caches the objects of each page as it arrives. Deleted objects are removed at the end. */
@@ -313,6 +353,7 @@ function put({ options, cache }: Reflector, object: KubeObject, listedKeys: Set<
 function finishList(reflector: Reflector, keys: ReadonlySet<string>, version: string | null): void {
   reflector.cache.keepOnly(keys);
   reflector.version = version;
+  reflector.isStale = false;
   recordResponse(reflector);
   if (reflector.isSynced) reflector.health.relists += 1;
   reflector.isSynced = true;
@@ -337,10 +378,13 @@ function recordFailure(reflector: Reflector, error: unknown): number {
   const { baseBackoffMs: baseMs, maxBackoffMs: maxMs, random } = tuning;
   const { reason, retryAfterMs } =
     error instanceof KubeError ? error : { reason: 'Unexpected', retryAfterMs: null };
-  reflector.isCutOff = true;
   // After an outage, this answer shows that the server is back. The list must not wait any longer.
   const isBack = isExpired(error) && reflector.version !== null && health.failing !== null;
   reflector.failuresInARow = isBack ? 1 : reflector.failuresInARow + 1;
+  if (reflector.version !== null && mayMissRestore(reflector, error)) markStale(reflector);
+  // A missing right must not keep the readers of other collections waiting.
+  if (reason === 'Forbidden') reflector.isStale = false;
+  reflector.isCutOff = true;
   const message = error instanceof Error ? error.message : String(error);
   health.failing = error instanceof KubeError ? error.summary : message;
   if (reason === 'Garbled') health.garbled += 1;

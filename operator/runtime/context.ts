@@ -78,6 +78,8 @@ export function createLeaderCache(now: () => Millis) {
       writtenPolicies.set(policy.metadata.uid, policy);
       writeTimes.set(policy.metadata.uid, at);
     },
+    /** A restore of etcd may have undone that write. The watch then never reaches its version. */
+    forgetWrite: (uid: string): void => void writtenPolicies.delete(uid),
     wroteAt: (uid: string): Millis | null => writeTimes.get(uid) ?? null,
     /**
      * Writes that the watch may not show yet: new Reloads by `namespace/name`, and the last status

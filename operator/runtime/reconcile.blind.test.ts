@@ -11,7 +11,7 @@ test('no bake passes while the watch of pods is interrupted', async () => {
   const { created } = app.seen;
   assert.equal(created, 4, 'three pods and the canary');
 
-  Object.assign(app.context, { sees: { ...SEES_ALL, pods: () => false } });
+  Object.assign(app.context, { sees: { ...SEES_ALL, isCurrent: () => false } });
   await app.run(600);
   assert.equal(app.seen.created, created);
 

@@ -32,7 +32,7 @@ import { awaitSecrets, holdUnreadable, stayOff } from './unreadable-state.ts';
 const CLEANUP_RETRY_MS: Millis = 2_000;
 /** The pause while it is too early to resume after `kubectl reload on`. */
 const RESUME_RETRY_MS: Millis = 2_000;
-/** The pause while the watch of pods is interrupted. */
+/** The pause while a watch is interrupted. */
 const WATCH_RETRY_MS: Millis = 1_000;
 
 /**
@@ -60,8 +60,8 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   if (dependsOnWorkloads(context.policies.get(key)) && context.isAnalysisPending(namespace))
     return null;
   // A canary may have failed while the watch was away, so its bake must not pass on the cached
-  // pods.
-  if (!context.sees.pods(namespace)) return context.now() + WATCH_RETRY_MS;
+  // pods. After a restore of etcd, the other caches are wrong, too.
+  if (!context.sees.isCurrent(namespace)) return context.now() + WATCH_RETRY_MS;
   try {
     return await runSteps(key, context);
   } catch (error) {

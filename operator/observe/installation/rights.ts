@@ -39,8 +39,8 @@ export type Sees = {
    * see them yet.
    */
   readonly policiesSince: (namespace: string) => number | null;
-  /** False while the watch of the namespace's pods is interrupted. */
-  readonly pods: (namespace: string) => boolean;
+  /** False while the watch of the namespace's pods is interrupted, or any cache is stale. */
+  readonly isCurrent: (namespace: string) => boolean;
   /**
    * Whether the operator reads the namespace's Secrets. Throws SecretsUnknownError if it should,
    * but cannot yet.

@@ -11,7 +11,7 @@ export const ALL_RIGHTS: Rights = Object.freeze({
 });
 export const SEES_ALL: Sees = Object.freeze({
   policiesSince: () => 0,
-  pods: () => true,
+  isCurrent: () => true,
   secrets: () => true,
   boundNamespaces: () => [],
   nodes: true,

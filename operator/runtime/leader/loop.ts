@@ -95,6 +95,7 @@ export function createLoop(context: Context, forgetPolicy: (key: string, uid: st
       // errors. A conflict that lasts is not normal.
       const failingSince = cache.failingSince.get(uidOf(key) ?? '') ?? Infinity;
       const isLasting = now() >= failingSince + CONFLICT_GRACE_MS;
+      if (isKube(error, 'Conflict') && isLasting) cache.forgetWrite(uidOf(key) ?? '');
       if (isKube(error, 'Conflict') && !isLasting)
         log.debug(fields, 'status was changed concurrently: retrying');
       else if (isKube(error, 'NamespaceTerminating'))

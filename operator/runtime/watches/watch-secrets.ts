@@ -59,6 +59,7 @@ export function createSecretWatches({
       unknownSince.set(namespace, since);
       throw new SecretsUnknownError(namespace, since);
     },
+    isStale: (namespace: string): boolean => running.get(namespace)?.store.isStale() ?? false,
     namespaces: (): readonly string[] => [...running.keys()].filter(isReadable),
     get: (key: string) => lastSynced.get(namespaceOf(key))?.get(key),
     health: () => joinCaches([...running.values()].map(({ store }) => store)).health(),

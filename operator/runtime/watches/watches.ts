@@ -103,7 +103,10 @@ export function createWatches(options: WatchOptions) {
     /** What the watches can really read. RBAC may refuse some of them. */
     sees: {
       policiesSince: (namespace) => reflectors.seesSince(POLICIES.plural, namespace),
-      pods: (namespace) => reflectors.isCurrent(PODS.plural, namespace),
+      isCurrent: (namespace) =>
+        reflectors.isCurrent(PODS.plural, namespace) &&
+        !reflectors.isStale(namespace) &&
+        !boundSecrets?.isStale(namespace),
       secrets: (namespace) =>
         boundSecrets?.sees(namespace) ??
         reflectors.seesSince(kinds.Secret.plural, namespace) !== null,
