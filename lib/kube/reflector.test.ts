@@ -474,7 +474,7 @@ function scriptedServer(streaming: boolean, refusals: KubeError[]) {
     refuseNext: (error: KubeError) => void refusals.push(error),
     kube: {
       watch,
-      list: async (_: string, { query }: CallOptions = {}) => {
+      list: async (_: string, { query }: CallOptions = {}): Promise<List<unknown>> => {
         if (query?.['limit'] === 1)
           return { metadata: { resourceVersion: server.version }, items: [] };
         listed.push(query ?? {});
