@@ -70,6 +70,17 @@ test('a template records its owner, revision, creation time and labels', () => {
   );
 });
 
+test('only a restart leaves the rest of a template the same', () => {
+  const digestWith = (annotations?: Record<string, string>) => {
+    const metadata = { labels: { app: 'web' }, ...(annotations && { annotations }) };
+    return strip({ ...replicaSet(), spec: { template: { metadata, spec: {} } } })?.withoutRestart;
+  };
+  const restart = { 'kubectl.kubernetes.io/restartedAt': '2026-01-01T00:00:00Z' };
+  assert.equal(digestWith(restart), digestWith());
+  assert.equal(digestWith({ ...restart, config: '1' }), digestWith({ config: '1' }));
+  assert.notEqual(digestWith({ ...restart, config: '1' }), digestWith({ config: '2' }));
+});
+
 test('a ControllerRevision that gets a new number is the newest since then', () => {
   const revision = (number: number): RawTemplate => ({
     metadata: {

@@ -22,7 +22,7 @@ import { ownsPodsDirectly, type WorkloadId, workloadId } from './workload-id.ts'
  */
 export type Template = Pick<
   PlannedTemplate,
-  'name' | 'spec' | 'since' | 'restartedAt' | 'images' | 'inlineConfig' | 'size'
+  'name' | 'spec' | 'since' | 'restartedAt' | 'withoutRestart' | 'images' | 'inlineConfig' | 'size'
 > & {
   readonly namespace: string;
   /** Null if no workload controls it. */
@@ -53,6 +53,8 @@ export type Template = Pick<
   /** Of a ReplicaSet: the limit on its size, by which a rollout holds it to the open wave. */
   readonly bound?: Bound;
 };
+
+const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 
 export const TEMPLATES = [
   { kind: 'ReplicaSet', plural: 'replicasets' },
@@ -93,7 +95,7 @@ export function stripTemplate(
       size: spec.replicas ?? 1,
       desired: Number(annotations[SET_ANNOTATIONS.desired]) || 0,
     }),
-    digest: before?.digest ?? digestTemplate(template),
+    ...digestWhole(template, before),
     ...(bound !== null && { bound }),
   };
 }
@@ -120,6 +122,17 @@ export function readCreation({
   return creationTimestamp ? { createdAt: Date.parse(creationTimestamp) } : {};
 }
 
+function digestWhole(template: PodTemplate | undefined, before: Template | undefined) {
+  const digest = before?.digest ?? digestTemplate(template);
+  const { annotations = {}, labels = {} } = template?.metadata ?? {};
+  const { [RESTARTED_AT]: restartedAt, ...others } = annotations;
+  if (restartedAt === undefined) return { digest, withoutRestart: digest };
+  // The API server leaves an empty map out.
+  const metadata = { labels, ...(Object.keys(others).length > 0 && { annotations: others }) };
+  const withoutRestart = before?.withoutRestart ?? digestTemplate({ ...template, metadata });
+  return { digest, withoutRestart };
+}
+
 /** What a template says about its pods. A template never changes, so `before` is reused. */
 function describePods(
   template: PodTemplate | undefined,
@@ -130,7 +143,7 @@ function describePods(
 > {
   const annotations = template?.metadata?.annotations ?? {};
   const checksums = listChecksums(annotations);
-  const restartedAt = annotations['kubectl.kubernetes.io/restartedAt'];
+  const restartedAt = annotations[RESTARTED_AT];
   return {
     labels: before?.labels ?? boundLabels(template?.metadata?.labels),
     spec: before?.spec ?? digestSpec(template?.spec ?? {}),

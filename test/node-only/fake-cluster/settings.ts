@@ -70,6 +70,7 @@ export function aTemplate(owner: WorkloadId, hash: string, number: number): Temp
     spec,
     images: /image \d/.exec(spec)?.[0] ?? 'image 1',
     since: 0,
+    withoutRestart: restart ? spec : hash,
     ...restart,
   };
 }
