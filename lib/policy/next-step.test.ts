@@ -117,6 +117,11 @@ test('a failure that waits for a decision names the rollback', () => {
   assert.match(show([FAILURE, { reason: 'AwaitingDecision' }]), /reload abort web -n shop$/);
 });
 
+test('a failure that waits for a decision does not advise the end of a pause', () => {
+  const pause: Reason = { reason: 'RolloutPaused', by: 'alice', text: '' };
+  assert.match(show([pause, FAILURE, { reason: 'AwaitingDecision' }]), /kubectl reload abort web/);
+});
+
 test('a failed release without a rollback names the way back, if the pods served before it', () => {
   const reasons = [FAILURE, { reason: 'CannotRollBack' }] as ReloadPolicyStatus['reasons'];
   const helm = { manager: 'helm', helmRelease: 'db', servingRevision: 4 };

@@ -108,9 +108,15 @@ type Choice = {
   readonly isInMessage?: boolean;
 };
 
-/** The first reason that has a command decides. A fix comes last, because a hold would block it. */
+/**
+ * The first reason that has a command decides. A fix comes last, because a hold would block it. A
+ * decision comes first, because the end of a pause does not continue a failed rollout.
+ */
 function chooseCommand(statements: readonly Statement[]): Choice | undefined {
-  const choices = statements.flatMap(({ reason }): Choice | [] => {
+  const decisions = statements.filter(
+    ({ code }) => traitsOf({ reason: code })?.kind === 'decision',
+  );
+  const choices = [...decisions, ...statements].flatMap(({ reason }): Choice | [] => {
     const command = reason && traitsOf(reason)?.next;
     if (!reason || !command) return [];
     const name = 'names' in reason ? (reason.names[0] ?? '') : '';

@@ -27,6 +27,7 @@ import {
   type ActiveRollout,
   causeOf,
   changesSecret,
+  findAccepted,
   findFailure,
   isActive,
   isRevert,
@@ -107,6 +108,7 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
     undone,
     startedBy,
     startedAt: view.now,
+    actions: keptPause(view, start),
     noWaves: whyNoWaves(view, start, heldBack),
     unhealthy: findUnhealthy(view),
     // An urgent edit stays urgent if it begins again with a new template.
@@ -114,6 +116,21 @@ function createRollout(view: View, start: Start, heldBack: readonly Release[]): 
     // The last try of content that has failed before gets one canary, even after a scale from zero.
     isAtZero: isScaledToZero(view) && !causeOf(start).isLastTry,
   };
+}
+
+/**
+ * A person's pause outlasts a retry of the open rollout, and each try that nobody has asked for.
+ * Otherwise the paused edit would reach all pods.
+ */
+function keptPause(view: View, start: Start): ActiveRollout['actions'] {
+  const { rollout, candidate } = view;
+  const pause = findAccepted(rollout, 'pause');
+  if (pause === undefined) return [];
+  const { isLastTry, restart } = causeOf(start);
+  const followsRollback =
+    isLastTry && findFailure(view, start.revision)?.rollout === rollout.number;
+  const isSameChange = start.revision === candidate && restart === null;
+  return followsRollback || isSameChange ? [pause] : [];
 }
 
 /** Why all pods move at once. Null for the usual waves. */

@@ -265,6 +265,12 @@ async function perform(
       fake.change(pod.uid, { containers: [container], readySince: fake.now });
       return;
     }
+    case 'pause-rollout':
+      fake.say({ pause: { by: 'alice', reason: null } });
+      return;
+    case 'resume-rollout':
+      fake.say({ pause: null });
+      return;
     case 'abort':
       fake.say({ abort: { by: 'alice', reason: null } });
       return;
