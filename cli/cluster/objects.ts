@@ -170,7 +170,9 @@ export function withEffectiveSpec(policy: ReloadPolicy, classOf: ClassLookup): R
   const inheritsObserve =
     classFault !== undefined &&
     !('mode' in own.overrides) &&
-    policy.status?.reasons?.some(({ reason }) => reason === 'Observing');
+    policy.status?.reasons?.some(
+      ({ reason }) => reason === 'Observing' || reason === 'ObservingPinnedPods',
+    );
   return { ...policy, spec: inheritsObserve ? { ...spec, mode: 'Observe' } : spec };
 }
 

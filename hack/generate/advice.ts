@@ -87,6 +87,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'Follow [FleetReloadWebhookUnreachable](../operations/troubleshooting.md#fleetreloadwebhookunreachable).',
   WebhookDown:
     'New pods are not protected, and rollouts that replace pods wait. Follow [FleetReloadWebhookUnreachable](../operations/troubleshooting.md#fleetreloadwebhookunreachable).',
+  ObservingPinnedPods:
+    'These pods are older than `mode: Observe`, and keep their config. Run `kubectl rollout restart` when that is safe. Their successors read your sources directly, even with a refused edit.',
   WebhookUnreachable: 'Repair the webhook. The rollout continues when a new pod gets a pin.',
   PodUnpinnable:
     'The webhook cannot pin a new pod, for the reason in the message. Often the pod reads keys that `spec.sources[].keys` leaves out. Fix that, and delete the pod.',

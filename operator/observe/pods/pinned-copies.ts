@@ -1,13 +1,16 @@
 /**
  * Looks at the copies that pods are pinned to. A pod may keep a copy that no revision in use has:
  * - A key that the pod does not read was edited since, so the pod was not replaced.
- * - The source has become Live, and we may not replace the pod. That pin is "left over".
+ * - The source has become Live, or the policy only observes, and we do not replace the pod. That
+ *   pin is "left over".
  */
 
 import { hash } from 'node:crypto';
 import { parseSourceKey, sourcesOf } from '../../../crds/source.ts';
+import { hasLeft } from '../../../lib/inject/claim.ts';
 import { needsSidecar } from '../../../lib/model/delivery.ts';
 import type { Uid } from '../../../lib/model/situation.ts';
+import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import {
   pathOfSource,
   type RevisionContent,
@@ -23,6 +26,7 @@ import {
   withoutDigest,
 } from '../../../lib/sources/revisions.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
+import { selects } from '../../../lib/workloads/selector.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import type { Listed } from '../sources/observe-sources.ts';
 import { isOnlyPinned } from '../workloads/observe-deliveries.ts';
@@ -39,6 +43,8 @@ export type PinnedCopies = {
   readonly leftoverPins: ReadonlySet<Uid>;
   /** Those of them that are in trouble, and whose copy differs from its live source. */
   readonly lackingLiveEdit: ReadonlySet<Uid>;
+  /** With `mode: Observe`: the pods that still have a pin or a sidecar, and so get no edit. */
+  readonly pinnedInObserve: ReadonlySet<Uid>;
 };
 
 const CACHE_MS = 600_000;
@@ -53,6 +59,7 @@ export async function observePinnedCopies(
     readsSame: createKeyComparison(contents, await loadOlderCopies(listed, contents, context)),
     leftoverPins: new Set(leftovers.map(({ uid }) => uid)),
     lackingLiveEdit: await findLackingLiveEdit(listed, leftovers, context),
+    pinnedInObserve: findPinnedInObserve(listed, context),
   };
 }
 
@@ -128,8 +135,46 @@ async function loadOlderCopies(
   return copies;
 }
 
+function findLeftovers(listed: Listed): readonly Pod[] {
+  return [...new Set([...findCutOffFromLive(listed), ...findUnreplaceable(listed)])];
+}
+
+/**
+ * The pods that still read a source through us, although it has become Live. Its edits start no
+ * rollout. If we have made it Live, the cause Unpin replaces these pods.
+ */
+function findCutOffFromLive({
+  workloads: { deliveries, selected },
+  names,
+}: Listed): readonly Pod[] {
+  const live = (deliveries?.sources ?? [])
+    .filter(({ delivery, reason }) => delivery === 'Live' && reason !== 'KeepsChanging')
+    .map(({ source }) => parseSourceKey(sourceFor(names, source)));
+  if (live.length === 0) return [];
+  return selected.filter(isAlive).filter(({ refersTo = [], slot, managed }) => {
+    const { pinsOf, hasStable } = indexReferences(refersTo);
+    const isPinned = slot !== undefined && live.some((it) => pinsOf(it).length > 0);
+    return isPinned || (managed && live.some(hasStable));
+  });
+}
+
+/** Another policy of the same pods delivers their edits. */
+function findPinnedInObserve(
+  { policy, workloads }: Listed,
+  { policies }: ObserveContext,
+): ReadonlySet<Uid> {
+  if (policy.spec.mode !== 'Observe') return new Set();
+  const others = policiesIn(policies.list(policy.metadata.namespace)).filter(
+    (it) => it.spec.mode !== 'Observe' && !hasLeft(it),
+  );
+  const pods = workloads.selected
+    .filter((pod) => isAlive(pod) && (pod.slot !== undefined || pod.managed))
+    .filter((pod) => !others.some(({ spec }) => selects(spec.targets, pod)));
+  return new Set(pods.map(({ uid }) => uid));
+}
+
 /** Where pods may be replaced, the next rollout removes such pins. */
-function findLeftovers({ policy, workloads }: Listed): readonly Pod[] {
+function findUnreplaceable({ policy, workloads }: Listed): readonly Pod[] {
   const { deliveries, selected, templates } = workloads;
   if (deliveries?.harm == null) return [];
   const usesSidecar = deliveries.sources.some(needsSidecar);

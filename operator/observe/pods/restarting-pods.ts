@@ -389,9 +389,9 @@ export function isOlderThanEdit({ refersTo = [], begunAt }: Pod, { editedAt }: P
 /** The pod got its pin or its sidecar before its workload began to read its sources live. */
 function hasLeftoverPin(
   { uid, slot, managed }: Pod,
-  { isGenerated, contents, stable, lackingLiveEdit }: PodInput,
+  { isGenerated, contents, stable, lackingLiveEdit, pinnedInObserve }: PodInput,
 ): boolean {
-  if (lackingLiveEdit?.has(uid)) return true;
+  if (lackingLiveEdit?.has(uid) || pinnedInObserve?.has(uid)) return true;
   const isOurs = slot !== undefined || managed;
   if (!isGenerated || !isOurs) return false;
   return contents.find(({ name }) => name === stable)?.sources.length === 0;

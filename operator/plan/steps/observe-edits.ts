@@ -7,16 +7,18 @@
  */
 
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
+import { phaseOf } from '../../../lib/model/reasons.ts';
 import type {
   Millis,
   ObservedEdit,
   Plan,
   Policy,
   Progress,
+  Reason,
   Situation,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import { earliest, formatDuration } from '../../../lib/model/words.ts';
+import { earliest, firstNames, formatDuration } from '../../../lib/model/words.ts';
 import { weighFailures, withShortestBakes } from '../judge/index.ts';
 import { NO_EXEMPTIONS } from '../move/index.ts';
 import { countReached, isSince } from '../pods/index.ts';
@@ -38,13 +40,14 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
   // Without the right to read a source, no edit is recorded at all.
   const lacksRight = source.kind === 'held' && source.reason === 'RightMissing';
   const faults = lacksRight ? [{ reason: 'RightMissing', text: source.message } as const] : [];
+  const pinned = situation.pods.flatMap(({ name, pin }) => (pin?.isLeftover ? name : []));
+  const mode: Reason =
+    pinned.length === 0
+      ? { reason: 'Observing' }
+      : { reason: 'ObservingPinnedPods', names: firstNames(pinned) };
+  const reasons = [mode, ...faults];
   return {
-    progress: {
-      ...before,
-      edits,
-      phase: lacksRight ? 'Paused' : 'Healthy',
-      reasons: [{ reason: 'Observing' }, ...faults],
-    },
+    progress: { ...before, edits, phase: phaseOf(reasons), reasons },
     assignments: [],
     forSidecars: [],
     restarts: null,
