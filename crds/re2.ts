@@ -25,8 +25,8 @@ export function expression(field: string) {
 }
 
 /**
- * A refinement for a policy that the API server has not seen: compiles each `expect.matches` and
- * `errors.pattern` in it.
+ * A refinement for a policy that the API server has not seen: compiles each `expect.matches`,
+ * `errors.pattern` and `verify.log` in it.
  */
 export function checkExpressions(
   value: unknown,
@@ -41,7 +41,7 @@ export function checkExpressions(
 }
 
 function isExpressionField(path: readonly (string | number)[]): boolean {
-  return ['expect.matches', 'errors.pattern'].includes(path.slice(-2).join('.'));
+  return ['expect.matches', 'errors.pattern', 'verify.log'].includes(path.slice(-2).join('.'));
 }
 
 /**

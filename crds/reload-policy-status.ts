@@ -43,20 +43,49 @@ const PodCounts = z.object({
   assigned: count().describe(
     'The number of pods that are assigned the candidate revision, or the stable revision between rollouts.',
   ),
-  applied: count().describe('The number of pods that have applied their assigned revision.'),
-  confirmed: count().describe(
-    'The number of pods that are confirmed to be running their assigned revision, because handle.verify or the command of handle.exec passed, or they started with it and became Ready.',
+  applied: count().describe(
+    'The number of pods that have the files or the pin of their assigned revision.',
   ),
-  told: count()
-    .optional()
-    .describe('The number of pods whose app was told to reload, with nothing that confirms it.'),
-  unknown: count()
+  confirmed: count().describe(
+    'The number of pods that have confirmed their assigned revision, because their sidecar saw handle.verify or the command of handle.exec pass, or they started with it and became Ready.',
+  ),
+  upToDate: count()
     .optional()
     .describe(
-      'The number of pods whose revision is unknown, because they read the sources directly and started before the last edit.',
+      'The number of pods that run the candidate revision, or the stable revision between rollouts. See verdicts.',
     ),
+  lacking: count()
+    .optional()
+    .describe(
+      'The number of pods that are known to lack that revision, or an edit of a Live source.',
+    ),
+  told: count()
+    .optional()
+    .describe(
+      'The number of pods whose app was told to reload, and whose sidecar has no confirmation.',
+    ),
+  unknown: count()
+    .optional()
+    .describe('The number of pods that are not known to run that revision, or to lack it.'),
   refused: count().describe('The number of pods that refused the candidate.'),
   ready: count().describe('The number of pods whose app containers are all ready.'),
+});
+
+export const VERDICT_NAMES_MAX = 20;
+
+const Verdict = z.object({
+  state: z.enum(['Runs', 'Lacks', 'Unknown']).describe('Whether these pods run the edit.'),
+  reason: shortText.describe(
+    'Why, such as Started or Unread. For a list, see docs/reference/conditions.md.',
+  ),
+  pods: count().describe('The number of these pods.'),
+  names: z
+    .array(z.string().max(253))
+    .max(VERDICT_NAMES_MAX)
+    .optional()
+    .describe('Up to 20 of these pods. Absent if they run the edit, or another revision.'),
+  message: messageField(LISTED_MESSAGE_MAX).describe('A human-readable explanation.'),
+  next: messageField(MESSAGE_MAX).optional().describe('What you can do about it.'),
 });
 
 /** The most entries of each list in `reads`. */
@@ -237,7 +266,7 @@ export const ReloadPolicyStatus = z.object({
     .enum(['Healthy', 'Progressing', 'Paused', 'Degraded'])
     .optional()
     .describe(
-      "A summary of the policy's state. Healthy: no rollout is pending and no pods are known to be failing. Progressing: a rollout is in progress. Paused: the policy is waiting for a person, a window or another policy, and no pods are failing. Degraded: a rollout has failed, or pods are failing.",
+      "A summary of the policy's state. Healthy: no rollout is pending, and no pods are known to be failing or to need a restart. Progressing: a rollout is in progress. Paused: the policy is waiting for a person, a restart, a window or another policy, and no pods are failing. Degraded: a rollout has failed, or pods are failing.",
     ),
   message: messageField(MESSAGE_MAX)
     .optional()
@@ -299,6 +328,13 @@ export const ReloadPolicyStatus = z.object({
       'Revisions that have failed. Each is refused until it is retried, or withdrawn and applied again.',
     ),
   pods: PodCounts.optional().describe('Pod counts, which can be up to 10 seconds old.'),
+  verdicts: z
+    .array(Verdict)
+    .max(32)
+    .optional()
+    .describe(
+      'Whether the pods run the candidate revision, or the stable revision between rollouts. There is one entry for each reason, the most serious first. Pods that have yet to start, and those of a lost node, have none. During a rollout, the entries can be up to 10 seconds old.',
+    ),
   deliveries: z
     .array(SourceDelivery)
     .max(SOURCES_MAX)

@@ -21,11 +21,6 @@ export const APPS: readonly KnownFailure[] = [
     breaks: ['false status'],
     fault: 'The policy is Healthy while requests fail, because no log or counter shows the fault.',
   })),
-  ...['good change', 'green probes', 'rollback', 'typo'].map((step) => ({
-    name: `vault-1: ${step}`,
-    breaks: ['false status'],
-    fault: 'The policy is Healthy, although its message says that Vault has not read the new file.',
-  })),
 ];
 
 /** Stories of `make suite NAME=twin`. */

@@ -3,7 +3,6 @@
  * of revisions. At the end are the warnings about a policy that several commands show.
  */
 
-import { confirmsEdits } from '../../crds/handles/handle.ts';
 import { API_VERSION } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts';
@@ -20,6 +19,7 @@ import {
   reloadsAt,
 } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
+import { canConfirm } from '../../lib/policy/confirmation.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import {
@@ -38,7 +38,7 @@ import { configIn, type PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { describeError, suggestName } from '../terminal/outcome.ts';
 import { type Cluster, type ContextCluster, listAll, withLeanMetadata } from './cluster.ts';
 import { requireNamespace } from './operators.ts';
-import { describeUnread } from './reads.ts';
+import { listSettledVerdicts, sayVerdict } from './verdicts.ts';
 import { findWorkload, formatWorkload, parseWorkload, requireAtMostOne } from './workloads.ts';
 
 /**
@@ -313,38 +313,28 @@ export function expandRevision(typed: string, revisions: Iterable<string>): stri
   return only !== undefined && another === undefined ? only : typed;
 }
 
-/** The warning of a policy that tells its apps to reload, and does not learn whether they did. */
-export function warnOfUnconfirmed(policy: ReloadPolicy): readonly string[] {
-  if (takesNoPods(policy) || confirmsEdits(policy.spec.handle)) return [];
-  return [`nothing confirms a reload: ${adviseVerify(policy)}`];
-}
-
 /**
- * A warning such as `3 told, 0 proved: set handle.verify`: three apps were told to reload, and
- * nothing checked that they did. An app that started with the files was not told. Null if edits are
- * checked, or if no pod is unconfirmed.
+ * Says that the pods are not known to run the last edit, or else that a reload would leave them
+ * unknown.
  */
-export function describeUnproved(policy: ReloadPolicy): string | null {
-  const unread = describeUnread(policy);
-  if (unread !== null) return unread;
-  const told = policy.status?.pods?.told ?? 0;
-  if (confirmsEdits(policy.spec.handle) || told === 0) return null;
-  return `${told} told, 0 proved: ${adviseVerify(policy)}`;
+export function warnOfUnconfirmed(policy: ReloadPolicy): readonly string[] {
+  if (takesNoPods(policy)) return [];
+  const unknown = listSettledVerdicts(policy, 'Unconfirmed');
+  if (unknown.length > 0 || canConfirm(policy)) return unknown.map(sayVerdict);
+  // The operator would overwrite an edit of a generated policy.
+  const set = isGenerated(policy) ? 'write a policy with' : 'set';
+  return [`nothing confirms a reload: ${set} handle.verify`];
 }
 
-/** The operator would overwrite an edit of a generated policy. */
-function adviseVerify(policy: ReloadPolicy): string {
-  return isGenerated(policy) ? 'write a policy with handle.verify' : 'set handle.verify';
-}
-
-/** Warns if the pods are not protected, and if nothing checks that the apps load an edit. */
+/** Warns if the pods are not protected, or are not known to run the edit. */
 export function describeWarnings(policy: ReloadPolicy): readonly string[] {
   const gap = policy.status?.conditions?.find(
     ({ type, status }) => type === 'Protected' && status === 'False',
   );
-  return [gap && `not protected: ${oneLine(gap.message)}`, describeUnproved(policy)].filter(
-    (it) => it != null,
-  );
+  return [
+    ...(gap ? [`not protected: ${oneLine(gap.message)}`] : []),
+    ...listSettledVerdicts(policy, 'Unconfirmed').map(sayVerdict),
+  ];
 }
 
 /** Warns if the `sources` of written policies leave out some of the workload's config. */

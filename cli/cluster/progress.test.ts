@@ -9,7 +9,6 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { aPolicy, CANDIDATE, counts, healthy, remembering, STABLE } from '../testing/objects.ts';
 import type { Cluster } from './cluster.ts';
-import { describeUnproved } from './objects.ts';
 import { judgeProgress, readSourceVersions } from './progress.ts';
 
 /** The resourceVersion of each source in the cluster. */
@@ -120,35 +119,15 @@ for (const [status, versions, kind, why] of [
   test(`the progress is "${kind}": ${why}`, () =>
     assert.equal(judgeProgress(policyWith(status), versions).kind, kind));
 
-/** Three pods have the new files, but no app has confirmed that it reloaded them. */
-const applied = { ...counts, applied: 3, confirmed: 0, told: 3 };
-
-test('a pod that is still starting with the files was not told', () => {
-  const pods = { ...counts, applied: 3, confirmed: 2, told: 0 };
-  assert.equal(describeUnproved(aPolicy({ ...healthy, pods })), null);
-});
-
-test('apps with unconfirmed reloads are counted, whatever the gates', () => {
-  const ready = {
-    ...healthy,
-    observedGeneration: 1,
-    observedSources: observed('8'),
-    conditions: [condition('Ready')],
-    pods: applied,
-  };
-  const unproved = (spec: object) => {
-    const progress = judgeProgress(aPolicy(ready, 'web', spec), LIVE_VERSIONS);
-    return progress.kind === 'succeeded' ? progress.unproved : progress.kind;
-  };
-  assert.equal(unproved({}), '3 told, 0 proved: set handle.verify');
-  assert.equal(unproved({ handle: { restart: {} } }), null);
-  assert.equal(
-    unproved({ handle: { signal: { process: 'nginx' }, verify: { workers: 'Renewed' } } }),
-    null,
+test('a reload is not green if the operator is too old to give a verdict', () => {
+  const pods = { ...counts, applied: 3, confirmed: 0, told: 3 };
+  const progress = judgeProgress(
+    policyWith({ conditions: [condition('Ready')], pods }),
+    LIVE_VERSIONS,
   );
-  assert.equal(
-    unproved({ gates: { http: [{ name: 'up', port: 80, path: '/', expect: { matches: 'ok' } }] } }),
-    '3 told, 0 proved: set handle.verify',
+  assert.deepEqual(
+    progress.kind === 'succeeded' && progress.verdicts?.map(({ state, next }) => [state, next]),
+    [['Unknown', 'upgrade the operator']],
   );
 });
 
@@ -240,10 +219,10 @@ for (const [status, kind, why] of [
     assert.equal(judgeProgress(policy, LIVE_VERSIONS, { goal: 'delivered' }).kind, kind);
   });
 
-test('an edit that waits for the next pod has not succeeded, although the policy is Ready', () => {
+test('an edit that waits for the next pod is not delivered, although the policy is Ready', () => {
   const status = { conditions: [condition('Ready')], reasons: [{ reason: 'AwaitingNextStart' }] };
   const policy = policyWith({ ...IN_LAST_BAKE, ...status });
-  assert.equal(judgeProgress(policy, LIVE_VERSIONS).kind, 'deferred');
+  assert.equal(judgeProgress(policy, LIVE_VERSIONS, { goal: 'delivered' }).kind, 'waits');
 });
 
 const UNDO = {

@@ -10,15 +10,17 @@ import { parseSourceKey, sourcesOf } from '../../crds/source.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 import type { KubeObject } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { sayFindings } from '../../lib/model/findings.ts';
+import { isWorse, sayFindings } from '../../lib/model/findings.ts';
+import { isByProbesOnly } from '../../lib/model/progress.ts';
 import { traitsOf } from '../../lib/model/reasons.ts';
-import { rememberedIn } from '../../lib/policy/policy-status.ts';
+import { traitsOfVerdict, type VerdictGroup } from '../../lib/model/verdicts.ts';
+import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
 import { isAcceptedGap } from '../../lib/policy/protection.ts';
 import { findSource } from '../../lib/sources/content.ts';
 import { objectFor } from '../../lib/sources/names.ts';
 import { sourcePath } from '../../lib/sources/source-kinds.ts';
 import type { Cluster } from './cluster.ts';
-import { describeUnproved } from './objects.ts';
+import { listDoubtedPods } from './verdicts.ts';
 
 /** The current resourceVersion of each source, by `kind/name`. */
 export type SourceVersions = ReadonlyMap<string, string>;
@@ -27,31 +29,31 @@ export type SourceVersions = ReadonlyMap<string, string>;
 export const GOALS = ['succeeded', 'delivered', 'undone'] as const;
 export type Goal = (typeof GOALS)[number];
 
+/** What speaks against an edit that has passed its rollout, or has nothing left to wait for. */
+export type Doubts = {
+  /** The pods that lack the edit, or are not known to run it. */
+  readonly verdicts?: readonly VerdictGroup[];
+  /** Why the pods are not protected. */
+  readonly gap?: string;
+  /** The differences from stable with which the last rollout passed. */
+  readonly findings?: readonly string[];
+  /** One of them is more errors, or a higher latency. */
+  readonly isWorse?: true;
+  /** No gate has seen requests on the edit. */
+  readonly isByProbesOnly?: true;
+  /** The workloads are scaled to zero, so no pod has tried the edit. */
+  readonly isUntried?: true;
+};
+
 export type Progress =
-  /** `unproved` is a warning if nothing checked that the apps loaded the edit. */
-  | {
-      readonly kind: Goal;
-      readonly message: string;
-      readonly unproved: string | null;
-      /** The differences from stable with which the last rollout passed. */
-      readonly findings?: readonly string[];
-      readonly hasMoreErrors?: true;
-      /** Running pods lack an edit of a Live source, which they read only as they start. */
-      readonly lacksStartupEdit?: true;
-      /** The workloads are scaled to zero, so no pod has tried the edit. */
-      readonly isUntried?: true;
-    }
+  | ({ readonly kind: Goal; readonly message: string } & Doubts)
   /**
    * - unseen: the operator has not seen the latest sources or spec, so the status is out of date.
    * - waits: there is no result yet.
    * - failed: the policy is Stalled, the edit was undone, or its fleet has stopped it.
    * - unprotected: there is nothing left to wait for, but the pods are not protected.
-   * - deferred: running pods lack the edit, and get it when they are next replaced.
    */
-  | {
-      readonly kind: 'unseen' | 'waits' | 'failed' | 'unprotected' | 'deferred';
-      readonly message: string;
-    };
+  | { readonly kind: 'unseen' | 'waits' | 'failed' | 'unprotected'; readonly message: string };
 
 export function isPending({ kind }: Progress): boolean {
   return kind === 'unseen' || kind === 'waits';
@@ -76,13 +78,19 @@ export function judgeProgress(
   // FleetSourceFailed is no verdict: it also holds a fix, until the earlier stage has passed it.
   const isWithheld = (['HeldByUndo', 'FleetStopped'] as const).some((it) => hasReason(policy, it));
   if (isStalled || isWithheld) return { kind: 'failed', message };
-  // If Ready is Unknown, nothing changes until a person acts.
-  const isReady = ready?.status === 'True';
-  const hasSettled = isReady || ready?.status === 'Unknown';
+  // Nothing changes until a person acts if Ready is Unknown, or if a restart is needed.
+  const isFinished = ready?.status === 'True' || ready?.reason === 'RestartNeeded';
+  const hasSettled = isFinished || ready?.status === 'Unknown';
   const hasGap =
     protection?.status === 'False' && !isAcceptedGap(protection.reason, { hasWorkload });
-  if (hasSettled && hasGap) return { kind: 'unprotected', message: protection.message };
-  return judgeGoal(policy, goal, { isReady, hasGap });
+  if (!hasSettled || !hasGap) return judgeGoal(policy, goal, { isFinished, hasGap });
+  // That pods lack the edit says more than that they are not protected.
+  const needsRestart = listDoubtedPods(policy).some(
+    (it) => traitsOfVerdict(it).effect === 'RestartNeeded',
+  );
+  return needsRestart
+    ? { kind: 'succeeded', message, ...readDoubts(policy), gap: protection.message }
+    : { kind: 'unprotected', message: protection.message };
 }
 
 /**
@@ -97,7 +105,8 @@ function judgeUndo(policy: ReloadPolicy, { isStalled }: { readonly isStalled: bo
     return { kind: 'failed', message: `its last rollout is not an undo: ${message}` };
   const isActive = candidateRevision !== undefined;
   const isBack = isActive ? isUndisturbedInLastBake(status) : outcome === 'Succeeded';
-  if (isBack) return { kind: 'undone', message, unproved: describeUnproved(policy) };
+  const verdicts = listDoubtedPods(policy);
+  if (isBack) return unlessPending({ kind: 'undone', message, verdicts });
   return { kind: isActive || outcome === undefined ? 'waits' : 'failed', message };
 }
 
@@ -105,22 +114,21 @@ function judgeUndo(policy: ReloadPolicy, { isStalled }: { readonly isStalled: bo
 function judgeGoal(
   policy: ReloadPolicy,
   goal: Goal,
-  { isReady, hasGap }: { readonly isReady: boolean; readonly hasGap: boolean },
+  { isFinished, hasGap }: { readonly isFinished: boolean; readonly hasGap: boolean },
 ): Progress {
-  const { message = '', memory, pods } = policy.status ?? {};
-  // The policy is Ready although its pods get the edit only when they restart.
-  if (hasReason(policy, 'AwaitingNextStart'))
-    return { kind: goal === 'succeeded' && isReady ? 'deferred' : 'waits', message };
-
-  const warnings = {
-    unproved: describeUnproved(policy),
-    ...readFindings(policy),
-    ...(memory?.lacksStartupEdit && { lacksStartupEdit: true as const }),
-    ...(pods?.total === 0 && { isUntried: true as const }),
-  };
-  if (isReady) return { kind: 'succeeded', message, ...warnings };
+  const { message = '' } = policy.status ?? {};
+  // The rollout waits for the next pod, so no pod has the edit yet.
+  if (goal === 'delivered' && hasReason(policy, 'AwaitingNextStart'))
+    return { kind: 'waits', message };
+  if (isFinished) return unlessPending({ kind: 'succeeded', message, ...readDoubts(policy) });
   const isDelivered = goal === 'delivered' && !hasGap && onlyLastBakeIsLeft(policy);
-  return isDelivered ? { kind: 'delivered', message, ...warnings } : { kind: 'waits', message };
+  if (!isDelivered) return { kind: 'waits', message };
+  return unlessPending({ kind: 'delivered', message, ...readDoubts(policy) });
+}
+
+function unlessPending(progress: Extract<Progress, { kind: Goal }>): Progress {
+  const pending = progress.verdicts?.find((it) => traitsOfVerdict(it).isPending);
+  return pending === undefined ? progress : { kind: 'waits', message: pending.message };
 }
 
 /** All pods serve the current sources, and nothing speaks against the edit so far. */
@@ -145,11 +153,18 @@ function isUndisturbedInLastBake(status: NonNullable<ReloadPolicy['status']>): b
   return isInLastBake && hasPassedWave && doAllServe && isUndisturbed;
 }
 
-function readFindings({ status = {} }: ReloadPolicy) {
+function readDoubts(policy: ReloadPolicy): Doubts {
+  const { status = {} } = policy;
   const isAboutEdit = status.outcome === 'Succeeded' || status.candidateRevision !== undefined;
   const waves = isAboutEdit ? (status.waves ?? []) : [];
-  const hasMoreErrors = waves.some(({ finding }) => finding === 'MoreErrors');
-  return { findings: sayFindings(waves), ...(hasMoreErrors && { hasMoreErrors }) };
+  const progress = progressOf(status);
+  return {
+    verdicts: listDoubtedPods(policy),
+    findings: sayFindings(waves),
+    ...(waves.some(isWorse) && { isWorse: true }),
+    ...(progress !== null && isByProbesOnly(progress) && { isByProbesOnly: true }),
+    ...(status.pods?.total === 0 && { isUntried: true }),
+  };
 }
 
 /** What the status does not describe yet, as the end of a sentence. Null if it is up to date. */

@@ -24,13 +24,13 @@ test('doctor names a key that the app reads only at its start, until restartOn h
 });
 
 test('no restart is advised for pods that hold state', () => {
-  const advice = warn({ ...rolling, memory: { harm: 'HoldsState' } }, { changed: [UNREAD] });
+  const advice = warn({ ...healthy, memory: { harm: 'HoldsState' } }, { changed: [UNREAD] });
   assert.match(advice, /its program holds state/);
   assert.doesNotMatch(advice, /restart the pods|restartOn|=Restart/);
 });
 
 test('during a rollout, an unread file may still be polled', () =>
-  assert.match(warn(rolling, { changed: [UNREAD] }), /^not confirmed: /));
+  assert.equal(warn(rolling, { changed: [UNREAD] }), ''));
 
 test('doctor says when sidecars have no inotify', () =>
   assert.match(warn(healthy, { unwatched: 2 }), /^2 of its sidecars cannot see .* inotify/));

@@ -8,15 +8,6 @@ import { matchesRestartOn } from '../../lib/sources/key-patterns.ts';
 
 type ChangedFile = NonNullable<NonNullable<ReloadPolicy['status']>['reads']>['changed'][number];
 
-/** Null unless a pod read a changed file at its start, and has not read it since. */
-export function describeUnread(policy: ReloadPolicy): string | null {
-  const unread = policy.status?.reads?.changed.filter((it) => it.unread > 0) ?? [];
-  if (unread.length === 0) return null;
-  const fact = `not confirmed: the app has not read the new ${sayKeys(unread)}`;
-  if (policy.status?.memory?.harm !== undefined) return `${fact}: ${adviseRemedy(policy)}`;
-  return `${fact}. If it reads that only at its start, nothing has tested the edit: revert it if a new pod fails, or else restart the pods. Also ${adviseRemedy(policy)}`;
-}
-
 /** Such as `app.conf of ConfigMap web: read by 2 pods, not read by 1`. */
 export function describeChangedFile({
   kind,
@@ -57,7 +48,7 @@ export function warnOfReads(policy: ReloadPolicy): readonly string[] {
   return [
     missed.length > 0
       ? `the app read ${sayKeys(missed)} at its start, and not after a reload: ${adviseRemedy(policy)}`
-      : describeUnread(policy),
+      : null,
     unwatched > 0
       ? `${unwatched} of its sidecars cannot see which files the app reads, because inotify is missing or used up: check fs.inotify.max_user_instances and max_user_watches on their nodes`
       : null,

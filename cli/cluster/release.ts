@@ -160,7 +160,7 @@ async function judgeWithoutPolicy(cluster: Cluster, workload: NamedWorkload): Pr
 }
 
 function succeeded(message: string): Progress {
-  return { kind: 'succeeded', message, unproved: null };
+  return { kind: 'succeeded', message };
 }
 
 /** Null if the workload's controller has finished, as in `kubectl rollout status`. */

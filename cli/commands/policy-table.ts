@@ -8,7 +8,7 @@ import { formatDuration, renderTable } from '../show/screen.ts';
 type TableOptions = { readonly everywhere: boolean; readonly wide: boolean; readonly now: number };
 
 /**
- * Renders one line for each policy. `UP-TO-DATE` counts the pods on the candidate, or on stable
+ * Renders one line for each policy. `UP-TO-DATE` counts the pods that run the candidate, or stable
  * between rollouts.
  */
 export function renderPolicies(policies: readonly ReloadPolicy[], options: TableOptions): string {
@@ -61,7 +61,7 @@ function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: T
       stableRevision,
       candidateRevision,
       candidateRevision && wave ? `${wave}/${spec.waves.length}` : '',
-      pods ? `${pods.applied}/${pods.total}` : '',
+      pods?.upToDate === undefined ? '' : `${pods.upToDate}/${pods.total}`,
       pods?.protected === undefined ? '' : `${pods.protected}/${pods.total}`,
       metadata.creationTimestamp
         ? formatDuration(now - Date.parse(metadata.creationTimestamp))

@@ -11,7 +11,6 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
-import { GENERATED_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { createProgram } from '../program.ts';
 import type { Outcome } from '../terminal/outcome.ts';
 import { aPolicy, CANDIDATE, counts, healthy } from '../testing/objects.ts';
@@ -194,75 +193,41 @@ for (const [app, spec, status, exitCode, when] of [
     assert.equal(outcome?.exitCode, exitCode, outcome?.stderr.join());
   });
 
-const UNCONFIRMED = aPolicy({ ...DONE.status, pods: { ...counts, confirmed: 0, told: 4 } }, 'web', {
-  gates: { http: [{ name: 'orders', port: 80, path: '/orders' }] },
-});
-
-function generatedWith(delivery: string, reason: string): ReloadPolicy {
-  const { metadata, status } = UNCONFIRMED;
-  const deliveries = [{ kind: 'ConfigMap' as const, name: 'web-config', delivery, reason }];
-  return {
-    ...UNCONFIRMED,
-    metadata: { ...metadata, labels: { [GENERATED_LABEL]: metadata.name } },
-    status: { ...status, deliveries },
-  };
+/** test/verdicts.test.ts has the exit code of each verdict. */
+function withVerdicts(...states: readonly ('Lacks' | 'Unknown')[]): ReloadPolicy {
+  const verdicts = states.map((state) => ({ state, reason: 'Newer', pods: 2, message: state }));
+  return aPolicy({ ...DONE.status, verdicts });
 }
+const UNCONFIRMED = withVerdicts('Unknown');
 
-for (const [policy, flags, exitCode, when] of [
-  [UNCONFIRMED, [], 3, 'the policy has a gate'],
-  [UNCONFIRMED, ['--allow-unconfirmed'], 0, 'the pipeline accepts that'],
-  [generatedWith('Watch', 'ProgramWatches'), [], 0, 'the label knows how the program reloads'],
-  [generatedWith('Watch', 'OnlyPodHoldsState'), [], 3, 'the app may never read the files'],
+for (const [flags, exitCode] of [
+  [[], 8],
+  [['--allow-unconfirmed'], 8],
+  [['--allow-pending-restart'], 3],
+  [['--allow-pending-restart', '--allow-unconfirmed'], 0],
 ] as const)
-  test(`wait warns of an unconfirmed reload, and ends with ${exitCode} if ${when}`, async () => {
+  test(`wait ${flags.join(' ')} names lacking and unknown pods, and ends with ${exitCode}`, async () => {
+    const policy = withVerdicts('Lacks', 'Unknown');
     const get = async (path: string) => (path.includes('/reloadpolicies/') ? policy : null);
     const outcome = await waitWithClient({ get }, 'web', ...flags);
-    assert.equal(outcome?.exitCode, exitCode);
-    assert.match(outcome.stderr.join(), /4 told, 0 proved/);
+    assert.deepEqual(
+      [outcome?.exitCode, outcome?.stderr],
+      [exitCode, ['web: Lacks', 'web: Unknown']],
+    );
+    assert.match(outcome?.stdout ?? '', /^web has pods that do not run the edit/);
   });
 
-for (const [policy, when] of [
-  [
-    aPolicy(DONE.status ?? {}, 'web', {
-      handle: { signal: { process: 'nginx' }, verify: { workers: 'Renewed' } },
-    }),
-    'verify has passed',
-  ],
-  [generatedWith('Watch', 'ProgramWatches'), 'the program is known to watch its files'],
-] as const)
-  test(`wait names an unread file, and ends with 3 although ${when}`, async () => {
-    const file = { kind: 'ConfigMap', name: 'web-config', key: 'main.conf' };
-    const reads = {
-      changed: [{ ...file, read: 0, unread: 4, unknown: 0 }],
-      startOnly: [],
-      unwatched: 0,
-    };
-    const unread = { ...policy, status: { ...policy.status, reads } };
-    const get = async (path: string) => (path.includes('/reloadpolicies/') ? unread : null);
-    const outcome = await waitWithClient({ get }, 'web');
-    assert.equal(outcome?.exitCode, 3);
-    assert.match(outcome.stderr.join(), /has not read the new main\.conf/);
-  });
-
-const DB = { source: 'Secret/db', version: '2', writtenAt: 0, keys: 'all', values: [] };
-
-for (const [version, flags, exitCode, expected] of [
-  ['2', [], 3, /web has pods that do not run the edit/],
-  ['2', ['--allow-unconfirmed'], 0, /web has pods that do not run the edit/],
-  ['3', ['--timeout=0s'], 6, /has not seen the last edit of Secret db/],
-] as const)
-  test(`wait ends with ${exitCode} after an edit of a Live source that pods read at startup`, async () => {
-    const generated = generatedWith('Watch', 'ProgramWatches');
-    const memory = { startupSources: [DB], lacksStartupEdit: true };
-    const policy = { ...generated, status: { ...generated.status, memory } };
-    const get = async (path: string) => {
-      if (path.endsWith('/secrets/db')) return { metadata: { resourceVersion: version } };
-      return path.includes('/reloadpolicies/') ? policy : null;
-    };
-    const outcome = await waitWithClient({ get }, 'web', ...flags);
-    assert.equal(outcome?.exitCode, exitCode);
-    assert.match(outcome.stdout + outcome.stderr.join(), expected);
-  });
+test('wait gives no verdict before the operator has seen the edit of a Live source', async () => {
+  const db = { source: 'Secret/db', version: '2', writtenAt: 0, keys: 'all', values: [] };
+  const policy = { ...DONE, status: { ...DONE.status, memory: { startupSources: [db] } } };
+  const get = async (path: string) => {
+    if (path.endsWith('/secrets/db')) return { metadata: { resourceVersion: '3' } };
+    return path.includes('/reloadpolicies/') ? policy : null;
+  };
+  const outcome = await waitWithClient({ get }, 'web', '--timeout=0s');
+  assert.equal(outcome?.exitCode, 6);
+  assert.match(outcome.stderr.join(), /has not seen the last edit of Secret db/);
+});
 
 test('wait succeeds at zero replicas, and does not call the workload up to date', async () => {
   const policy = { ...DONE, status: { ...DONE.status, pods: { ...counts, total: 0 } } };
@@ -283,7 +248,8 @@ for (const [policy, flags, exitCode, when] of [
   [passedWith('MoreErrors'), ['--allow-more-errors'], 0, 'the pipeline accepts more errors'],
   [passedWith('MoreErrors', UNCONFIRMED), ['--allow-unconfirmed'], 7, 'another flag is set'],
   [passedWith('MoreErrors', UNCONFIRMED), ['--allow-more-errors'], 3, 'nothing is confirmed'],
-  [passedWith('HigherLatency'), [], 0, 'the edit is only slower'],
+  [passedWith('HigherLatency'), [], 7, 'the edit is slower'],
+  [passedWith('HigherLatency'), ['--allow-more-errors'], 0, 'the pipeline accepts a slower edit'],
 ] as const)
   test(`wait prints a finding, and ends with ${exitCode} if ${when}`, async () => {
     const get = async (path: string) => (path.includes('/reloadpolicies/') ? policy : null);

@@ -6,7 +6,6 @@
 import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { isGenerated } from '../../lib/inject/claim.ts';
 import { explain, isCauseInLog, listLines } from '../../lib/policy/explain.ts';
 import { type AwaitedEdit, isSameEdit, readEdit } from '../cluster/awaited-edit.ts';
 import { type Cluster, isRetryable, poll, waitUntil } from '../cluster/cluster.ts';
@@ -19,21 +18,19 @@ import {
   type Progress,
   readSourceVersions,
 } from '../cluster/progress.ts';
-import { describeUnread } from '../cluster/reads.ts';
 import { judgePolicy, judgeRelease, type WorkloadProgress } from '../cluster/release.ts';
 import { createProgressView, type ProgressView } from '../show/wait-progress.ts';
-import { describeError, done, misused, type Outcome, refused } from '../terminal/outcome.ts';
+import { describeError, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { type ClusterCall, multiClusterCommand, runInEach, timeoutOption } from './command.ts';
+import { EXIT, judgeSuccess, type Strictness, WORST_FIRST } from './wait-outcome.ts';
 
 type Options = {
   readonly for: Goal;
   readonly timeout: string;
   readonly change?: string;
   readonly release?: string;
-  readonly allowUnconfirmed?: true;
-  readonly allowMoreErrors?: true;
   readonly showLog?: true;
-};
+} & Strictness;
 
 export const wait = multiClusterCommand<Options>(
   {
@@ -60,11 +57,19 @@ export const wait = multiClusterCommand<Options>(
       ).conflicts('change'),
       new Option(
         '--allow-unconfirmed',
-        'exit with 0 in place of 3, for an app that cannot confirm a reload. The warning is still printed',
+        'do not exit with 3, for an app that cannot confirm a reload. The warning is still printed',
+      ),
+      new Option(
+        '--allow-pending-restart',
+        'do not exit with 8, if a person restarts the pods later. Until then, they run the old config',
       ),
       new Option(
         '--allow-more-errors',
         'do not exit with 7, as for an edit that revokes a login. The finding is still printed',
+      ),
+      new Option(
+        '--require-gate',
+        'exit with 5 if only probes have judged the edit, because no gate saw requests',
       ),
       new Option(
         '--show-log',
@@ -73,7 +78,7 @@ export const wait = multiClusterCommand<Options>(
       timeoutOption('how long to wait at most', '10m'),
     ],
     exitCodes:
-      '0 all pods run the edit (a mounted Live source is not checked), or the workload is scaled to zero and nothing has tried the edit; 1 the edit failed, here or earlier in its fleet, or was undone, or pods fail, or the verdict could not be read, as after a connection or login error; 2 the command line is wrong; 3 all pods have the new files, but nothing confirmed that the apps loaded them (set handle.verify, or use --allow-unconfirmed; a gate does not count), or running pods get the edit only when they restart; 4 a later edit has replaced this one; 5 the pods are not protected, so nothing has judged the edit on them; 6 --timeout has passed (this does not stop the rollout); 7 all pods have the edit, but it passed with more errors than on stable (nothing was rolled back; use --allow-more-errors if you expect them).',
+      '0 all pods run the edit, or the workload is scaled to zero and nothing has tried it; 1 the edit failed, here or earlier in its fleet, or was undone, or pods fail, or the verdict could not be read, as after a connection or login error; 2 the command line is wrong; 3 some pods are not known to run the edit (see --allow-unconfirmed); 4 a later edit has replaced this one; 5 nothing has judged the edit, because the pods are not protected or its source is Live (see also --require-gate); 6 --timeout has passed (this does not stop the rollout); 7 the edit passed with more errors or a higher latency than on stable (nothing was rolled back; see --allow-more-errors); 8 some pods lack the edit until they restart (see --allow-pending-restart).',
   },
   (call) => waitInCluster(call, new AbortController(), createProgressView(call.progressScreen)),
   (call) => {
@@ -112,17 +117,6 @@ async function waitInCluster(
 const RELEASE_POLL_MS = 1000;
 /** The operator stores the log of a failed pod just after it has reported the failure. */
 const LOG_DELAY_MS = 2000;
-
-const DELIVERED = 'all pods have the edit and are Ready. The last bake can still roll it back';
-
-// Exit codes. The help text above explains them.
-const UNVERIFIED = 3;
-const SUPERSEDED = 4;
-const UNPROTECTED = 5;
-const TIMED_OUT = 6;
-const MORE_ERRORS = 7;
-/** A release ends with the code of its worst workload. With 3 and 7, all pods have the edit. */
-const WORST_FIRST = [TIMED_OUT, UNPROTECTED, 1, MORE_ERRORS, UNVERIFIED] as const;
 
 /** {@link waitUntil} retries after an outage without a word, so the view shows the error. */
 function showOutages(hasEnded: () => Promise<boolean>, name: string, view: ProgressView) {
@@ -237,7 +231,7 @@ async function waitForPolicy(
   if (isSuperseded)
     return refused(
       `${name}: a later edit has replaced the one that was waited for: ${progress.message}`,
-      SUPERSEDED,
+      EXIT.superseded,
     );
 
   if (progress.kind === 'failed') {
@@ -245,7 +239,7 @@ async function waitForPolicy(
     return refused(await explainFailure(call, { name, policy, progress }));
   }
   const outcome = toOutcome({ name, policy, progress }, options, failure);
-  if (outcome.exitCode !== TIMED_OUT || policy === null) return outcome;
+  if (outcome.exitCode !== EXIT.timedOut || policy === null) return outcome;
   // The message of a policy that waits for a person ends with the step.
   const hasStep = progress.kind === 'waits' && explain(policy).next !== null;
   const steps = hasStep ? [] : [`Next step: ${adviseGet(policy)}`];
@@ -299,78 +293,21 @@ function adviseGet({ metadata: { name, namespace } }: ReloadPolicy): string {
   return `see the details with kubectl reload get ${name} -n ${namespace}`;
 }
 
-/**
- * A generated policy has no `verify` that a user could set. It is trusted if we have recognized a
- * program that rereads these files, and not if an annotation or the harm of a restart chose Watch.
- */
-function hasKnownReloads(policy: ReloadPolicy | null): boolean {
-  if (policy === null || !isGenerated(policy) || describeUnread(policy) !== null) return false;
-  return (policy.status?.deliveries ?? []).every(
-    ({ delivery, reason }) =>
-      delivery !== 'Watch' || reason === 'ProgramWatches' || reason === 'ReloaderContainer',
-  );
-}
-
-type Success = Extract<Progress, { kind: Goal }>;
-
-function sayState({ kind, unproved, lacksStartupEdit, isUntried }: Success): string {
-  if (kind === 'undone') return 'is back';
-  if (lacksStartupEdit) return 'has pods that do not run the edit';
-  // `kubectl rollout status` succeeds, too. An autoscaler may have stopped an idle app.
-  if (isUntried) return 'has no pods, so nothing has tried the edit';
-  return unproved === null ? 'is up to date' : 'has up-to-date files';
-}
-
-/** The rollout has passed. The exit code says what still speaks against the edit. */
-function toSuccess(
-  name: string,
-  policy: ReloadPolicy | null,
-  progress: Success,
-  { allowUnconfirmed, allowMoreErrors }: Options,
-): Outcome {
-  const { kind, message, unproved, findings = [], hasMoreErrors, lacksStartupEdit } = progress;
-  const state = sayState(progress);
-  const failsForErrors = hasMoreErrors && !allowMoreErrors;
-  // A finding is of little use without the gate's figures.
-  const figures = findings.length > 0 && policy !== null ? explain(policy).details : [];
-  const advice = failsForErrors ? adviseOnErrors(policy) : [];
-  const warnings = [unproved ?? [], findings, figures, advice].flat();
-  const outcome = done(
-    `${name} ${state}: ${kind === 'delivered' ? DELIVERED : message}`,
-    ...warnings.map((warning) => `${name}: ${warning}`),
-  );
-  if (failsForErrors) return { ...outcome, exitCode: MORE_ERRORS };
-  const isLoaded = !lacksStartupEdit && (unproved === null || hasKnownReloads(policy));
-  return isLoaded || allowUnconfirmed ? outcome : { ...outcome, exitCode: UNVERIFIED };
-}
-
-/** A wrong password looks like a revocation, so only the user can tell which of the two it was. */
-function adviseOnErrors(policy: ReloadPolicy | null): string {
-  const hasSecret = policy?.status?.observedSources?.some(({ kind }) => kind === 'Secret');
-  const revocation = '. If the edit has revoked a login, denials are expected: do not roll back';
-  return `the edit stays on all pods. Check the app, and use --allow-more-errors to accept the errors${hasSecret ? revocation : ''}`;
-}
-
 function toOutcome(
   { name, policy, progress }: WorkloadProgress,
   options: Options,
   failure: AbortController,
 ): Outcome {
-  const { timeout, allowUnconfirmed } = options;
+  const { timeout } = options;
   switch (progress.kind) {
     case 'succeeded':
     case 'delivered':
     case 'undone':
-      return toSuccess(name, policy, progress, options);
-    case 'deferred':
-      return {
-        ...done('', `${name} has pods that do not run the edit: ${progress.message}`),
-        exitCode: allowUnconfirmed ? 0 : UNVERIFIED,
-      };
+      return judgeSuccess(name, policy, progress, options);
     case 'failed':
       return refused(`${name} failed: ${progress.message}`);
     case 'unprotected':
-      return refused(`${name} is not protected: ${progress.message}`, UNPROTECTED);
+      return refused(`${name} is not protected: ${progress.message}`, EXIT.unprotected);
     case 'unseen':
     case 'waits':
       if (failure.signal.aborted)
@@ -379,7 +316,7 @@ function toOutcome(
         );
       return refused(
         `${name} is still not up to date after ${timeout}: ${progress.message}`,
-        TIMED_OUT,
+        EXIT.timedOut,
       );
   }
 }

@@ -245,9 +245,10 @@ function reportFromCounts(status: ReloadPolicyStatus): ObservedPod['report'] {
 
 /** The stable revision, if the status counts all pods on it. Else null. */
 export function stableIfAllPodsRunIt(status: ReloadPolicyStatus): string | null {
-  const { phase, candidateRevision, stableRevision, pods } = status;
-  const areAllApplied = pods !== undefined && pods.applied === pods.managed && !pods.unknown;
-  const isAtRest = phase === 'Healthy' && candidateRevision === undefined;
+  const { phase, reasons = [], candidateRevision, stableRevision, pods } = status;
+  const areAllApplied = pods !== undefined && pods.applied === pods.managed;
+  const isSettled = phase === 'Healthy' || reasons[0]?.reason === 'RestartNeeded';
+  const isAtRest = isSettled && candidateRevision === undefined;
   return isAtRest && areAllApplied ? (stableRevision ?? null) : null;
 }
 

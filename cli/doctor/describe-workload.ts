@@ -16,6 +16,7 @@ import {
 } from '../../lib/workloads/workloads.ts';
 import { findUnlistedSources, warnOfUnconfirmed } from '../cluster/objects.ts';
 import { isReady } from '../cluster/pods.ts';
+import { listSettledVerdicts } from '../cluster/verdicts.ts';
 import { formatWorkload, type NamedWorkload } from '../cluster/workloads.ts';
 import { collectInput, type Surroundings } from '../manifests/surroundings.ts';
 import { previewLabel } from '../preview/label.ts';
@@ -174,7 +175,7 @@ export function findProblem(
   const cause = reporting?.status?.message ?? pods.find((it) => it.trouble)?.trouble?.message;
   // A few unready pods are normal during a rolling update.
   const areMostUnready = ready < wanted / 2;
-  if (!areMostUnready && cause === undefined) return null;
+  if (!areMostUnready && cause === undefined) return findLackingPods(namespace, policies);
   const isOnlyAtRisk = failed === undefined && reporting !== undefined && ready >= wanted;
   const health = isOnlyAtRisk ? 'at risk' : 'degraded';
   const state = `is ${isDown ? 'down' : health} (${ready} of ${wanted} pods are Ready)`;
@@ -182,6 +183,18 @@ export function findProblem(
   const object = pod ? `pod/${pod.name}` : name;
   const command = reporting ? `reload get ${reporting.metadata.name}` : `describe ${object}`;
   return { isDown, ...gapIn(namespace)(cause ? `${state}: ${cause}` : state, command) };
+}
+
+function findLackingPods(
+  namespace: string,
+  policies: readonly ReloadPolicy[],
+): ProtectionRow['problem'] {
+  const [first] = policies.flatMap((policy) =>
+    listSettledVerdicts(policy, 'RestartNeeded').map(({ message }) =>
+      gapIn(namespace)(`needs a restart: ${message}`, `reload get ${policy.metadata.name}`),
+    ),
+  );
+  return first === undefined ? null : { isDown: false, ...first };
 }
 
 function describeDeliveries({

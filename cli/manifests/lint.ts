@@ -5,12 +5,13 @@
  */
 
 import { gatesIn } from '../../crds/gates/gates.ts';
-import { confirmsEdits, signalTarget } from '../../crds/handles/handle.ts';
+import { signalTarget } from '../../crds/handles/handle.ts';
 import { type ReloadClassSpec, type ReloadPolicy } from '../../crds/reload-policy.ts';
 import { alwaysReplacesPods, mayReplacePods, takesNoPods } from '../../lib/inject/claim.ts';
 import { RUN_AS_USER } from '../../lib/inject/identity.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { sayDeliveryReason } from '../../lib/model/delivery.ts';
+import { canConfirm } from '../../lib/policy/confirmation.ts';
 import { windowOf } from '../../lib/policy/planned-policy.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { type SchemaEntry } from '../../lib/preflight/schema-faults.ts';
@@ -205,7 +206,7 @@ type Probed = { readonly readinessProbe?: { readonly httpGet?: { readonly path?:
 
 /**
  * Warns if a bad edit could go unnoticed. An app that reloads may ignore the new files, so it needs
- * `handle.verify`. A replaced pod always runs the edit, but still needs a gate that
+ * `handle.verify` or a check. A replaced pod always runs the edit, but still needs a gate that
  * checks more than its readiness probe does.
  */
 function findWeakChecks(
@@ -222,7 +223,7 @@ function findWeakChecks(
       ({ name, path }) =>
         `gate ${name} asks ${path}, as the readiness probe does: ask a path that uses the config, or remove the gate`,
     );
-  if (!confirmsEdits(policy.spec.handle))
+  if (!canConfirm(policy))
     return ['nothing confirms that the apps have reloaded: set handle.verify', ...repeatedProbes];
   const hasGate =
     (errors?.mode ?? 'Enforce') === 'Enforce' ||

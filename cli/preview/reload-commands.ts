@@ -71,7 +71,7 @@ for program in smtpd smtp cleanup; do
 done
 `,
     ],
-    note: 'the command only sends a signal, so kubectl reload wait needs --allow-unconfirmed',
+    note: 'the command only sends a signal, so add handle.verify.log with a line that Postfix logs after a reload',
   },
 ];
 

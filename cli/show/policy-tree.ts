@@ -18,6 +18,7 @@ import { describeWarnings } from '../cluster/objects.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
 import { describeChangedFile } from '../cluster/reads.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
+import { findVerdict } from '../cluster/verdicts.ts';
 import { findFleetPlace, isAlarming } from './change-progress.ts';
 import { describeRollout } from './history.ts';
 import { type Branch, type Colour, formatDuration, type Piece, progressBar } from './screen.ts';
@@ -300,7 +301,15 @@ function describeWithoutReadiness(pod: ObservedPod, status: ReloadPolicyStatus):
     };
   const message = currentRefusal(report, status) ?? failureInStatus;
   if (message) return { mark: ['red', '✗'], state: 'refused', message };
-  return describeReport(report, ready);
+  return withVerdict(describeReport(report, ready), findVerdict(status, name));
+}
+
+/** The proof in a sidecar's log does not tell whether the app runs the files. */
+function withVerdict(described: PodState, verdict: ReturnType<typeof findVerdict>): PodState {
+  if (verdict === null || described.message !== undefined) return described;
+  if (verdict === 'unlisted') return { ...described, mark: ['dim', '?'] };
+  const words = verdict.state === 'Lacks' ? 'lacks the edit' : 'not known to run the edit';
+  return { mark: ['yellow', '!'], state: `${described.state}, ${words} (${verdict.reason})` };
 }
 
 /** The state of a pod that neither fails nor has refused, by its sidecar's report. */

@@ -5,11 +5,11 @@ import { Problem } from '../../lib/text/problem.ts';
 
 /**
  * The result of a command. Exit codes: 0 done; 1 failed or refused; 2 the files or the command line
- * are wrong; 3 done, but nothing checks that the apps load an edit. Only `wait` uses 4 to 6. Each
+ * are wrong; 3 done, but nothing checks that the apps load an edit. Only `wait` uses 4 to 8. Each
  * entry of `stderr` is one message.
  */
 export type Outcome = {
-  readonly exitCode: 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7;
+  readonly exitCode: 0 | 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;
   readonly stdout: string;
   readonly stderr: readonly string[];
 };

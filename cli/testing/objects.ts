@@ -41,6 +41,7 @@ export const counts = {
   assigned: 4,
   applied: 4,
   confirmed: 4,
+  upToDate: 4,
   refused: 0,
   ready: 5,
 };
@@ -67,7 +68,7 @@ export const rolling: ReloadPolicyStatus = {
     { upTo: '1', pods: 1, openTime: '2026-11-02T10:42:00Z', passTime: '2026-11-02T10:42:04Z' },
     { upTo: '50%', pods: 2, openTime: '2026-11-02T10:43:00Z', approvedBy: 'alice' },
   ],
-  pods: { ...counts, assigned: 2, applied: 1, confirmed: 1, refused: 1 },
+  pods: { ...counts, assigned: 2, applied: 1, confirmed: 1, upToDate: 1, refused: 1 },
   failedPods: [
     {
       name: 'web-b',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { endsInSignal } from './ends-in-signal.ts';
+import { endsInSignal, isOnlyKill } from './ends-in-signal.ts';
 import { confirmsEdits, Handle } from './handle.ts';
 
 const sh = (script: string) => ['sh', '-c', script];
@@ -96,3 +96,15 @@ test('a command that ends in a signal needs verify, and a check does not replace
     [false, false, true, true],
   );
 });
+
+for (const [command, expected] of [
+  [['kill', '-HUP', '1'], true],
+  [['/bin/sh', '-ec', 'kill -USR2 "$(cat /run/php-fpm.pid)"\n'], true],
+  [['sh', '-c', 'kill -HUP $(pidof -s dnsmasq)'], true],
+  [['sh', '-c', 'sshd -t && kill -HUP 1'], false],
+  [['sh', '-c', 'kill -HUP 1; cat /etc/app.conf'], false],
+  [['sh', '-c', 'kill -HUP $(cat /etc/app.conf)'], false],
+  [['httpd', '-k', 'graceful'], false],
+] as const)
+  test(`${command.join(' ').trim()} ${expected ? 'reads no config' : 'may read the config'}`, () =>
+    assert.equal(isOnlyKill(command), expected));

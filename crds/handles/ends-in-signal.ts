@@ -53,6 +53,14 @@ export function endsInSignal(command: readonly string[]): boolean {
   return SIGNALLERS.some(([program, args]) => program.test(name) && (args?.test(line) ?? true));
 }
 
+const ONLY_KILL =
+  /^(?:[\w/]*sh -[a-z]*c )?(?:[\w/]*\/)?(?:kill|pkill|killall)(?: [-\w./]+| "?\$\((?:cat [-\w./]+\.pid|pidof [-\w. ]+)\)"?)+$/;
+
+/** Such a command reads no config, so a read while it runs is that of the app. */
+export function isOnlyKill(command: readonly string[]): boolean {
+  return ONLY_KILL.test(command.join(' ').trim());
+}
+
 /** Returns the program and the arguments of the last step that is not neutral, or no words. */
 function findLastStep(words: readonly string[]): readonly string[] {
   const names = words.map(baseName);

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { commandFields } from '../command.ts';
+import { isOnlyKill } from './ends-in-signal.ts';
 import { handleKind } from './handle-kind.ts';
 
 export const exec = handleKind({
@@ -14,5 +15,9 @@ export const exec = handleKind({
   confirmsReload: true,
   command: (spec) => spec,
   // The command is in the pod's spec, so the sidecar can only ask to run it.
-  toWire: ({ container }, timeoutMs) => ({ container, timeoutMs }),
+  toWire: ({ container, command }, timeoutMs) => ({
+    container,
+    timeoutMs,
+    ...(isOnlyKill(command) && { readsNoFiles: true }),
+  }),
 });

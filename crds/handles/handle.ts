@@ -7,7 +7,8 @@ import { commandFields } from '../command.ts';
 import { durationField, millis } from '../duration.ts';
 import { access, caNeedsHttps, certificateNeedsHttps, httpPath, jsonPath, port } from '../http.ts';
 import { dataKey, objectName } from '../names.ts';
-import { eitherOr, exactlyOneOf, fieldsOfKinds, matches, ruled, setOf } from '../rule.ts';
+import { expression } from '../re2.ts';
+import { exactlyOneOf, fieldsOfKinds, matches, ruled, setOf } from '../rule.ts';
 import { endsInSignal } from './ends-in-signal.ts';
 import { exec } from './exec.ts';
 import { type Command, type HandleKind, handleKind, type Target } from './handle-kind.ts';
@@ -52,7 +53,7 @@ const VerifyHttpFields = z.object({
       'The path to the value in a JSON response, such as $.version. Defaults to the whole body, with surrounding whitespace removed.',
     ),
   equals: Equals.optional().describe(
-    'The expected response: either the content of a file in the revision, or the revision name. A match proves that the app has read this one value, if the value changes with each edit. Can only be omitted if you set expect and use handle.http with an endpoint that returns after the reload is complete.',
+    'The expected response: either the content of a file in the revision, or the revision name. A match proves that the app has read this one value. It confirms nothing if the edit has left that value as it was. Can only be omitted if you set expect and use handle.http with an endpoint that returns after the reload is complete.',
   ),
   ...access,
 });
@@ -63,7 +64,7 @@ const VerifyHttp = ruled(VerifyHttpFields, caNeedsHttps, certificateNeedsHttps, 
   holds: ({ equals, expect }) => equals !== undefined || expect !== undefined,
 });
 
-/** `spec.handle.verify`: how the sidecar checks that the app has really loaded the new config. */
+/** `spec.handle.verify`: how we check that the app has really loaded the new config. */
 const Verify = ruled(
   z.object({
     workers: z
@@ -75,14 +76,22 @@ const Verify = ruled(
     http: VerifyHttp.optional().describe(
       "Polls an HTTP endpoint that reports the app's current config, until the response matches or the timeout expires. The response must depend on the loaded config: a URL that passes for any config, such as a health check, proves nothing.",
     ),
+    log: expression('log')
+      .optional()
+      .describe(
+        'An RE2 pattern, such as settings reloaded. A pod confirms the reload if its app logs a matching line after the trigger: within the timeout, and with fileWatch within at least 70s. Choose a line that only a success prints. The operator searches the container that the handle names, or else those that mount the files. A missing line rolls nothing back: the pod is unknown, and kubectl reload wait exits with 3.',
+      ),
   }),
-  eitherOr('verify', 'workers', 'http'),
+  exactlyOneOf(
+    ['workers', 'http', 'log'],
+    'verify must specify exactly one of workers, http or log',
+  ),
 );
 
 const fileWatch = handleKind({
   schema: z.object({}),
   describe:
-    'For apps that watch their own files. No signal or request is sent. Use verify.http to confirm the reload; otherwise, only readiness and the gates are checked.',
+    'For apps that watch their own files. No signal or request is sent. Use verify or check to confirm the reload.',
   docs: {
     when: 'the app watches its files by itself',
     needs: 'nothing. With `verify.http`, a file that the app refuses is replaced by the old one',
@@ -174,7 +183,7 @@ export const Handle = ruled(
         "A command that checks the new files before the app is told to reload. Any exit code but 0 refuses the edit: the old files come back, and the app is not told. With fileWatch, the app may have read the files by then. Pods that start on the edit, as in a release, run it as a gate. A rollback is not checked. The container's image needs sh.",
       ),
     verify: Verify.optional().describe(
-      'How to confirm that the app is running the revision. If omitted, reloaded pods report Delivered instead of Confirmed, and kubectl reload wait then exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The model and restart handles need no verify, nor does exec, unless its command ends in a signal.',
+      'How to confirm that the app is running the revision. Without it, a reloaded pod counts as running the edit if the app has read each changed file, and check, preflight.command or a new pod has shown that the files are valid. Otherwise kubectl reload wait exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The model and restart handles need no verify, nor does exec, unless its command ends in a signal.',
     ),
     timeout: durationField('timeout', { from: '1s', upTo: '10m' })
       .default('20s')

@@ -142,7 +142,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingReadinessGate:
     'The controller of a readiness gate, such as a load balancer, may need that long to notice a bad edit. Only the first wave waits for it. Wait, or run `kubectl reload promote POLICY`.',
   AwaitingReads:
-    'The app read these files at its start, and has not read their new content. An app that polls needs only time. Otherwise the edit goes on after the bake, and the status says [`Unread`](#unread).',
+    'The app read these files at its start, and has not read their new content. An app that polls needs only time. Otherwise the edit goes on after the bake, and the status says [`RestartNeeded`](#restartneeded).',
   AwaitingReloadAndProbes:
     'Without `handle.verify`, the app may serve its old config until `handle.timeout`. Wait, or run `kubectl reload promote POLICY`. To shorten the wait, set `handle.verify`.',
   Watching:
@@ -259,11 +259,13 @@ export const ADVICE_ON_PODS: Readonly<
   SidecarMissing:
     'The kubelet delivers edits to these pods. Restart them when it is safe, so that they get the sidecar.',
   StartedBeforeEdit:
-    'The source is `Live`, and the pods read it in variables or by `subPath`. Nothing has tried the edit on the named pods. Restart them one by one, or add the annotation `fleetreload.dev/delivery=Restart`.',
-  Delivered:
-    'The pods have the new files. If the app does not reread them, restart it when that is safe.',
-  Unread:
-    'The pods run the old content of these files, and nothing has tested the new content. Restart one pod first. To have such edits replace pods, list the keys in `handle.restartOn.keys`, or annotate a workload without a written policy with `fleetreload.dev/delivery=Restart`.',
+    'You have chosen `NextStart`, and the pods started before the last edit of that source. Restart them when that is safe.',
+  RestartNeeded:
+    'Pods lack the edit, and only a restart brings it to them. The [verdict](#verdicts) says why, and the message ends with the command. `Ready` stays `True`, so that Helm, Flux and Argo CD go on, unless a written policy has a handle that reloads. `kubectl reload wait` exits with 8.',
+  Loading:
+    'The rollout has ended, and the apps may yet read the files or log the line of `verify.log`. They have `handle.timeout` for that, and with `fileWatch` at least 70 s.',
+  Unconfirmed:
+    'The pods have the new files, but nothing shows that their apps run them. The [verdict](#verdicts) names the missing evidence. `kubectl reload wait` exits with 3.',
   PinLeftOver:
     'The delivery has changed to one without restarts. Older pods still have a pin, and do not receive edits. Delete them when a restart is safe, or run `kubectl rollout restart`. To have pods replaced for each edit, annotate the workload with `fleetreload.dev/delivery=Restart`.',
   WorkloadMissing:

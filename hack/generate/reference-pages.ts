@@ -5,12 +5,14 @@
 
 import { writeFileSync } from 'node:fs';
 import type { Help } from '../../cli/commands/command.ts';
+import { exitCodeOfVerdict } from '../../cli/commands/wait-outcome.ts';
 import { commands } from '../../cli/program.ts';
 import { Conditions } from '../../crds/kind.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { PUBLIC_REASONS } from '../../lib/model/public-reasons.ts';
 import { FINDINGS, toPublicReason } from '../../lib/model/public-status.ts';
 import { listReasons } from '../../lib/model/reasons.ts';
+import { traitsOfVerdict, VERDICTS, type VerdictCode } from '../../lib/model/verdicts.ts';
 import { createMetrics, createWebhookMetrics } from '../../operator/report/metrics/registry.ts';
 import { ADVICE, ADVICE_ON_PODS } from './advice.ts';
 
@@ -42,9 +44,18 @@ ${type.options.map((it) => row([inBackticks(it), extractMeaning(type.description
 | phase | the condition that is True | means |
 |---|---|---|
 ${phases.map((it) => row([inBackticks(it), inBackticks(TRUE_IN[it]), extractMeaning(phase.description, it)])).join('')}
-\`kubectl wait rp/web --for=condition=Ready\` waits for all pods. A rollout's end is \`status.outcome\`, of the policy and of its Reload:
+The one exception is [\`RestartNeeded\`](#restartneeded): the phase is \`Paused\`, and \`Ready\` may stay True.
+
+\`Ready\` does not mean that each pod runs the edit: see the [verdicts](#verdicts). A rollout's end is \`status.outcome\`, of the policy and of its Reload:
 ${outcome.unwrap().options.map(inBackticks).join(', ')}. What each of them means: [records](../guides/rollouts.md#records).
 
+## Verdicts
+
+Each pod runs the edit, lacks it, or is unknown. \`status.verdicts\` says why, and \`UP-TO-DATE\` counts the pods that run it. The [guide](../guides/reloadpolicy.md#does-the-pod-run-the-edit) has an example. The last two columns apply once the rollout has nothing left to do.
+
+| verdict | state | the pods | detail code of the policy | \`kubectl reload wait\` |
+|---|---|---|---|---|
+${Object.keys(VERDICTS).map(verdictRow).join('')}
 ## Reasons
 
 Use these reasons in alerts, scripts and dashboards. They appear in the conditions and in the \`fleetreload_policy_reason\` metric. After an uninstall, remaining policies have the reason \`Uninstalled\`.
@@ -59,6 +70,14 @@ ${Object.entries(PUBLIC_REASONS)
   )
   .join('')}
 ${adviceSections()}`;
+}
+
+function verdictRow(reason: string): string {
+  const { state, say } = VERDICTS[reason as VerdictCode];
+  const { effect, isPending } = traitsOfVerdict({ reason, state });
+  const exitCode = state === 'Runs' ? 0 : exitCodeOfVerdict({ reason, state });
+  const code = effect === 'None' ? '' : linkTo(effect);
+  return row([inBackticks(reason), state, say('…'), code, isPending ? 'waits' : `${exitCode}`]);
 }
 
 function listDetailCodes(publicReason: string): readonly string[] {

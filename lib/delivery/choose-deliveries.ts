@@ -270,9 +270,10 @@ function findObstacle(use: SourceUse, facts: Facts): DeliveryReason | null {
 function withoutMixedWaits(sources: readonly SourceDelivery[]): readonly SourceDelivery[] {
   const hasPromptDelivery = sources.some(needsSidecar) || hasDelivery(sources, 'Restart');
   if (!hasPromptDelivery) return sources;
-  return sources.map((it) =>
-    it.delivery === 'NextStart' ? { ...it, delivery: 'Live', reason: 'ReadAtStart' } : it,
-  );
+  return sources.map((it) => {
+    const reason = it.reason === 'Annotated' ? 'AskedAtStart' : 'ReadAtStart';
+    return it.delivery === 'NextStart' ? { ...it, delivery: 'Live', reason } : it;
+  });
 }
 
 /**

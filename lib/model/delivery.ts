@@ -50,6 +50,8 @@ export const DELIVERY_REASONS = {
   KeepsChanging: 'the source changed faster than it could roll out',
   Replaceable: 'no state is known in its pods',
   ReadAtStart: 'the next pod reads the source, and edits of other sources must not wait for that',
+  AskedAtStart:
+    'its annotation asks for NextStart, and edits of other sources must not wait for the next pod',
   SecretAtStart:
     'its pods are not replaced for edits, and a pin would keep an old value when a container restarts',
   NoHandle: 'a restart could harm the workload, and the policy has no handle',
@@ -74,6 +76,10 @@ export function needsSidecar({ delivery }: Pick<SourceDelivery, 'delivery'>): bo
   return delivery === 'Watch' || delivery === 'Reload';
 }
 
+export function isNextStartAsked({ delivery, reason }: SourceDelivery): boolean {
+  return reason === 'AskedAtStart' || (delivery === 'NextStart' && reason === 'Annotated');
+}
+
 /** `source` has the reason `KeepsChanging`. */
 export function sayHowToUndoLive(source: string): string {
   return `to roll out ${source} in waves again, add ${source}=Restart to the workload's annotation fleetreload.dev/delivery, and run kubectl reload pin`;
@@ -81,8 +87,11 @@ export function sayHowToUndoLive(source: string): string {
 
 /** What to do about a file that the app has not read, if its pods are not safe to replace. */
 export function adviseReload(harm: string): string {
-  return `a restart could do harm, because ${sayDeliveryReason(harm)}. Tell the app to reload. For later edits, annotate the workload with fleetreload.dev/delivery=Reload if its profile has a signal, or write a policy with a handle that reloads`;
+  return `a restart could do harm, because ${sayDeliveryReason(harm)}. Tell the app to reload. For later edits, ${HOW_TO_RELOAD}`;
 }
+
+export const HOW_TO_RELOAD =
+  'annotate the workload with fleetreload.dev/delivery=Reload if its profile has a signal, or write a policy with a handle that reloads';
 
 /** Returns the text for a code. An unknown code, as from a newer operator, is returned as it is. */
 export function sayDeliveryReason(reason: string): string {

@@ -13,6 +13,12 @@ export function parseFileName(file: string): SourceKey {
   return { kind: folder === 'secrets' ? 'Secret' : 'ConfigMap', name, key };
 }
 
+/** Such as `ConfigMap/web`. */
+export function sourceOfFile(file: string): string {
+  const { kind, name } = parseFileName(file);
+  return `${kind}/${name}`;
+}
+
 /** `a.conf and b.conf`, or `a.conf, b.conf, c.conf and 2 more`. */
 export function sayKeys(files: readonly Pick<SourceKey, 'key'>[]): string {
   const keys = [...new Set(files.map(({ key }) => key))].toSorted();

@@ -17,6 +17,11 @@ export function rankByFinding<It extends WithFinding>(all: readonly It[]): reado
   return FINDING_CODES.flatMap((code) => all.find(({ finding }) => finding === code) ?? []);
 }
 
+/** Users notice such a finding, so it is not green. */
+export function isWorse({ finding }: WithFinding): boolean {
+  return finding === 'MoreErrors' || finding === 'HigherLatency';
+}
+
 /** `wave 1 passed with higher latency`. Each finding is named once. */
 export function sayFindings(waves: readonly WithFinding[]): readonly string[] {
   return FINDING_CODES.flatMap((code) => {

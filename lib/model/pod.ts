@@ -259,7 +259,13 @@ export type Running = {
   readonly readAt?: Millis;
   /** Absent if the sidecar has reported nothing. */
   readonly reads?: AppReads;
+  /** Each container that mounts the files has started since they were swapped. */
+  readonly hasRestarted?: true;
+  /** With `verify.log`: whether the app has logged that line since its reload. */
+  readonly logLine?: LogLineState;
 };
+
+export type LogLineState = 'Found' | 'Awaited' | 'Missing' | 'Unreadable';
 
 /** What the sidecar has seen the app read. A file is named like `configmaps/web/app.conf`. */
 export type AppReads = {
@@ -274,6 +280,8 @@ export type AppReads = {
   readonly startOnly: readonly string[];
   /** The sidecar has no inotify. */
   readonly isBlind?: true | undefined;
+  /** Several containers mount the files, and inotify does not tell which of them reads. */
+  readonly isShared?: true;
 };
 
 /** The assignment that the pod has not answered yet. */

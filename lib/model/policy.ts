@@ -26,6 +26,14 @@ export type Policy = {
   readonly handleDigest?: string;
   /** `Confirmed` means only that new workers have started. They may still reject the files. */
   readonly verifiesWorkers?: true;
+  /** `Confirmed` means that the app has one value of this source, such as `ConfigMap/web`. */
+  readonly verifiedSource?: string;
+  /** A line in the app's log confirms a reload. */
+  readonly verifiesLog?: true;
+  /** The app watches its files, and may poll them. */
+  readonly watchesFiles?: true;
+  /** `preflight.command` checks each new edit. */
+  readonly hasPreflightCommand?: true;
   /** The sidecar cannot see whether an app is still starting. */
   readonly isBlindToStart?: true;
   /** Tries after the first. */

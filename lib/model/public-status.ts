@@ -8,6 +8,7 @@ import type { Millis } from './policy.ts';
 import type { Progress } from './progress.ts';
 import type { PublicReason } from './public-reasons.ts';
 import { traitsOf } from './reasons.ts';
+import type { VerdictGroup } from './verdicts.ts';
 
 /**
  * A finding is a fact outside of a rollout that the status reports, such as failing pods. Its code
@@ -36,8 +37,9 @@ const PUBLIC_REASON_OF_FINDING = {
   WebhookBlocked: 'WebhookBlocked',
   WebhookDown: 'Blocked',
   StartedBeforeEdit: 'AwaitingNextStart',
-  Delivered: 'AwaitingNextStart',
-  Unread: 'AwaitingNextStart',
+  RestartNeeded: 'RestartNeeded',
+  Loading: 'RollingOut',
+  Unconfirmed: 'Unconfirmed',
 } satisfies Record<string, PublicReason>;
 
 type FindingReason = keyof typeof PUBLIC_REASON_OF_FINDING;
@@ -69,6 +71,8 @@ export type PublicStatus = {
   readonly findings: readonly Finding[];
   readonly message: string;
   readonly conditions: readonly Condition[];
+  /** Whether the pods run the edit. The most serious verdict is first. */
+  readonly verdicts: readonly VerdictGroup[];
   /** The pods that are failing, and why. */
   readonly failing: readonly { readonly name: string; readonly message: string }[];
   /** The number of pods that get config edits through the operator. */

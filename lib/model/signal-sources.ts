@@ -10,7 +10,7 @@ export function seesRequests(signals: readonly string[] = []): boolean {
   return REQUEST_SOURCES.some((source) => signals.includes(source));
 }
 
-export function isBlind({ sources, gates }: SeenSignals): boolean {
+export function isBlind({ sources, gates }: Pick<SeenSignals, 'sources' | 'gates'>): boolean {
   return !seesRequests(sources) && gates.length === 0;
 }
 

@@ -152,6 +152,7 @@ function sayStop({ code }: Statement, status: ReloadPolicyStatus): string {
   if (code === 'PodsFailing') return 'Pods are failing.';
   if (code === 'Outage') return 'The app is failing.';
   if (code === 'HeldByUndo') return 'Undone.';
+  if (code === 'RestartNeeded') return 'A restart is needed.';
   if (code === 'PreflightFailed') return 'Held. The edit was not rolled out.';
   if (outcome === 'RollbackFailed' && code === 'PodsNotBack') return 'The rollback failed.';
   const state = phase === 'Degraded' ? 'Stopped' : 'Paused';

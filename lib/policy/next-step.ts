@@ -30,6 +30,8 @@ export function sayNextStep(
   const { metadata, status = {} } = policy;
   const { phase, memory, sourceRevision, quarantined = [] } = status;
   if (phase !== 'Paused' && phase !== 'Degraded') return null;
+  const restart = statements[0]?.code === 'RestartNeeded' ? status.verdicts?.[0]?.next : undefined;
+  if (restart !== undefined) return restart;
   const chosen = chooseCommand(statements);
   if (chosen === undefined) return null;
   const isRefused = quarantined.some(({ revision }) => revision === sourceRevision);

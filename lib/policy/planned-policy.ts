@@ -13,12 +13,14 @@ import {
   type ReloadPolicy,
   type ReloadPolicySpec,
 } from '../../crds/reload-policy.ts';
+import { type Source, sourcesOf } from '../../crds/source.ts';
 import { describeCheckGate } from '../gates/exec/check-gate.ts';
 import { exec } from '../gates/exec/exec-gate.ts';
 import { mapGates } from '../gates/table.ts';
 import type { Millis, Policy, Trigger, Window } from '../model/situation.ts';
 import { digestHandle } from '../protocol/protocol.ts';
 import { FEW_FILES } from '../sources/content.ts';
+import { keyOfSource } from '../sources/source-cache.ts';
 import { cut } from '../text/cut.ts';
 import { oneLine } from '../text/one-line.ts';
 import { Problem } from '../text/problem.ts';
@@ -32,6 +34,7 @@ const WRITE_MS_PER_FILE = 2;
  */
 export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
   const check = describeCheckGate(spec.handle);
+  const verified = findVerifiedSource(spec);
   return {
     waves: spec.waves.map(({ upTo, bake, minBake, approval, spread }) => ({
       upTo,
@@ -51,6 +54,10 @@ export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
       }),
     }),
     ...(spec.handle.verify?.workers && { verifiesWorkers: true }),
+    ...(verified && { verifiedSource: keyOfSource(verified) }),
+    ...(spec.handle.verify?.log !== undefined && { verifiesLog: true }),
+    ...(spec.handle.fileWatch && { watchesFiles: true }),
+    ...(spec.preflight.command && { hasPreflightCommand: true }),
     ...(commandOf(spec.handle) && { isBlindToStart: true }),
     retries: spec.handle.retries,
     restarts: spec.gates.readiness.restarts,
@@ -68,6 +75,16 @@ export function toPlannerPolicy(spec: ReloadPolicySpec, files = 0): Policy {
     gates: mapGates(spec.gates, (kind, entry) => kind.plan(entry)),
     ...(check && { checkGate: exec.plan(check) }),
   };
+}
+
+/** The source that `verify.http.equals` names. */
+export function findVerifiedSource({
+  handle,
+  sources,
+}: Pick<ReloadPolicySpec, 'handle' | 'sources'>): Source | undefined {
+  const wanted = handle.verify?.http?.equals?.source;
+  if (wanted === undefined) return undefined;
+  return sourcesOf(sources).find(({ name, object = name }) => object === wanted);
 }
 
 /**

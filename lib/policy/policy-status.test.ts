@@ -170,7 +170,14 @@ function buildStatus(
   statusFields: Partial<StatusFacts['publicStatus']> = {},
 ) {
   const { phase, reasons } = facts.progress;
-  const empty = { findings: [], conditions: [], failing: [], protectedCount: 0, changesAt: null };
+  const empty = {
+    verdicts: [],
+    findings: [],
+    conditions: [],
+    failing: [],
+    protectedCount: 0,
+    changesAt: null,
+  };
   return build(
     {
       ...facts,
@@ -210,6 +217,7 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
     wave: count,
     live: fc.option(fc.constantFrom(...(['free', 'held', 'refused'] as const))),
     isBypassFree: fc.boolean(),
+    evidence: fc.array(plainRecord({ revision, isChecked: fc.boolean(), loggedUntil: at })),
     seenEdit: fc.option(plainRecord({ revision, at })),
     stable: fc.option(revision),
     stableSince: fc.option(at),

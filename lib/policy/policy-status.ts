@@ -23,6 +23,7 @@ import type {
   Share,
   TargetPod,
 } from '../model/situation.ts';
+import { countPodsIn, type VerdictGroup } from '../model/verdicts.ts';
 import type { ObservedSource } from '../sources/read.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 import { cut, shortenDigests } from '../text/cut.ts';
@@ -81,6 +82,7 @@ export function buildStatus(
   const { progress, publicStatus, generation, gates = [], deliveries = [] } = facts;
   const stored = storeProgress(progress);
   const { phase } = progress;
+  const { verdicts } = publicStatus;
   const { reasons = [] } = stored;
   // Findings change the public phase and reasons. The planner's own are then kept in the memory.
   const findings = publicStatus.findings.map(({ reason, text }) => ({ reason, text }));
@@ -99,6 +101,7 @@ export function buildStatus(
     ...(facts.sourceRevision !== undefined && { sourceRevision: facts.sourceRevision }),
     revisions: facts.revisions.map(revisionInStatus),
     pods: countPods(facts),
+    ...(verdicts.length > 0 && { verdicts: verdicts.map(toVerdictStatus) }),
     ...countReads(facts.pods, progress.candidate ?? progress.stable),
     observedSources: [...facts.observed],
     ...(deliveries.length > 0 && {
@@ -119,6 +122,15 @@ export function buildStatus(
   };
   const message = sayStatus({ metadata: facts.metadata, status }, MESSAGE_MAX);
   return { ...status, message, conditions: buildConditions(facts, message, before) };
+}
+
+function toVerdictStatus({ names, message, next, ...counted }: VerdictGroup) {
+  return {
+    ...counted,
+    ...(names && { names: [...names] }),
+    message: cut(message, LISTED_MESSAGE_MAX),
+    ...(next !== undefined && { next: cut(next, MESSAGE_MAX) }),
+  };
 }
 
 function toGateStatus({ gate, kind, message, rates, isUnjudged }: GateVerdict) {
@@ -186,8 +198,15 @@ function countPods({
   const assigned = new Set(
     assignments.filter(({ revision }) => revision === wanted).map(({ uid }) => uid),
   );
-  const outcomes = { applied: 0, confirmed: 0, told: 0, unknown: 0, refused: 0 };
-  const judged = { protected: publicStatus.protectedCount, failing: publicStatus.failing.length };
+  const outcomes = { applied: 0, confirmed: 0, told: 0, refused: 0 };
+  const { protectedCount, failing, verdicts } = publicStatus;
+  const judged = {
+    protected: protectedCount,
+    failing: failing.length,
+    upToDate: countPodsIn(verdicts, 'Runs'),
+    lacking: countPodsIn(verdicts, 'Lacks'),
+    unknown: countPodsIn(verdicts, 'Unknown'),
+  };
   const counts = {
     ...outcomes,
     ...judged,
@@ -204,7 +223,7 @@ function countPods({
     if (link.kind === 'connected') counts.connected += 1;
     if (ready) counts.ready += 1;
     // A policy that only observes assigns nothing. A pod has the last edit if it started after it.
-    if (isObserving) counts[pin?.mayBeOlder ? 'unknown' : 'applied'] += 1;
+    if (isObserving && !pin?.mayBeOlder) counts.applied += 1;
     if (assigned.has(uid)) countAssignedPod(counts, pod, wanted);
   }
   return counts;
@@ -212,18 +231,15 @@ function countPods({
 
 /** Adds a pod to which `wanted` is assigned to the counts, in place. */
 function countAssignedPod(
-  counts: Record<'refused' | 'unknown' | 'applied' | 'confirmed' | 'told', number>,
+  counts: Record<'refused' | 'applied' | 'confirmed' | 'told', number>,
   { managed, ready, running, asked, refused, pin }: TargetPod,
   wanted: string | null,
 ): void {
   if (refused?.revision === wanted) counts.refused += 1;
   // The pod is not pinned and started before the last edit, so its content is unknown.
-  if (managed && pin?.mayBeOlder) {
-    counts.unknown += 1;
-    return;
-  }
+  if (managed && pin?.mayBeOlder) return;
   // A pinned pod confirms its revision by becoming Ready.
-  if (pin !== undefined && wanted !== null && pin.on?.includes(wanted)) {
+  if (wanted !== null && pin?.on?.includes(wanted)) {
     counts.applied += 1;
     if (ready) counts.confirmed += 1;
   }

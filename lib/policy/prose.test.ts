@@ -49,6 +49,7 @@ test('no reason and no scenario puts a long digest into a message, and fields ke
       message,
       conditions,
       findings: [],
+      verdicts: [],
       failing: [],
       protectedCount: 0,
       changesAt: null,

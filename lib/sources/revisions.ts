@@ -28,6 +28,7 @@ import {
 } from './content.ts';
 import { latestEdit, listDataWrites } from './source-cache.ts';
 import {
+  isRenewed,
   kinds,
   labelsFromCopy,
   type SourceData,
@@ -242,6 +243,7 @@ export function createRevisions(
           digestKeys(namespace, kind),
         ),
         writtenAt: Date.parse(lastEdit?.time ?? '') || 0,
+        isRenewed: object !== null && isRenewed(object.metadata),
       };
     },
     /**

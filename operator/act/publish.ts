@@ -11,6 +11,7 @@ import { checkOf, handleToWire, targetContainer } from '../../crds/handles/handl
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { sourcesOf } from '../../crds/source.ts';
 import type { Plan } from '../../lib/model/situation.ts';
+import { findVerifiedSource } from '../../lib/policy/planned-policy.ts';
 import {
   type Assign,
   type Handle,
@@ -26,6 +27,7 @@ import {
   type RevisionContent,
   sizeOf,
 } from '../../lib/sources/content.ts';
+import { isObject } from '../../lib/text/json.ts';
 import type { Container } from '../../lib/workloads/containers.ts';
 import { digestCommand } from '../../lib/workloads/pod-marks.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
@@ -118,7 +120,7 @@ export async function publish(
 
 function findTimeLimits({ handle, waves }: ReloadPolicySpec) {
   const timeoutMs = millis(handle.timeout);
-  const mayPoll = handle.fileWatch !== undefined && handle.verify !== undefined;
+  const mayPoll = handle.fileWatch !== undefined && handle.verify?.http !== undefined;
   const mayAnswerLate = (handle.http !== undefined || mayPoll) && timeoutMs < OPEN_REQUEST_MS;
   // The first wave waits for a read for at most its bake.
   const awaitsReadsMs = Math.max(millis(waves[0]?.bake ?? '0s'), timeoutMs, MIN_READ_WATCH_MS);
@@ -161,11 +163,16 @@ function createHandleChooser(spec: ReloadPolicySpec, stable: string | null) {
   };
 }
 
-/** Pods with equal readiness probes get the same list. With `verify`, the sidecar needs none. */
+/**
+ * Pods with equal readiness probes get the same list. The sidecar needs none if `verify` confirms
+ * each reload. One that compares a key confirms only the edits of that key.
+ */
 function createProbeReader({ verify }: Handle): (pod: Pod) => Assign['probes'] {
+  const comparesKey = verify?.kind === 'http' && isObject(verify.equals);
+  const needsProbes = verify === null || comparesKey;
   const parsed = new Map<string, Assign['probes']>();
   return ({ probeRequests: json }) => {
-    if (json === undefined || verify !== null) return undefined;
+    if (json === undefined || !needsProbes) return undefined;
     if (!parsed.has(json)) parsed.set(json, JSON.parse(json));
     return parsed.get(json);
   };
@@ -203,22 +210,22 @@ export function appOf(
 }
 
 /** Converts the policy's handle to the form that the sidecar receives. */
-export function handleOf({ handle, sources }: ReloadPolicySpec): Handle {
-  const wire = { ...handleToWire(handle), verify: verifyToWire(handle.verify, sources) };
+export function handleOf(spec: ReloadPolicySpec): Handle {
+  const { handle } = spec;
+  const wire = { ...handleToWire(handle), verify: verifyToWire(spec) };
   const command = checkOf(handle);
   if (command === null) return wire;
   const check = { container: command.container, digest: digestCommand(command) };
   return { ...wire, kind: `${wire.kind}${WITH_CHECK}`, check };
 }
 
-function verifyToWire(
-  verify: ReloadPolicySpec['handle']['verify'],
-  sources: ReloadPolicySpec['sources'],
-): Verify | null {
+/** A sidecar cannot read the app's log, so the operator checks `verify.log`. */
+function verifyToWire(spec: ReloadPolicySpec): Verify | null {
+  const { verify } = spec.handle;
   if (verify?.workers) return { kind: 'workers' };
   if (!verify?.http) return null;
   const { port, path, jsonPath, equals } = verify.http;
-  const source = sourcesOf(sources).find(({ name, object = name }) => object === equals?.source);
+  const source = findVerifiedSource(spec);
   const expected =
     source && equals?.key !== undefined
       ? { source: pathOfSource(source), key: equals.key }

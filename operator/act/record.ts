@@ -14,7 +14,8 @@ import { nullIf } from '../../lib/kube/errors.ts';
 import { isQuarantined } from '../../lib/model/progress.ts';
 import { FINDINGS } from '../../lib/model/public-status.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
-import { earliest } from '../../lib/model/words.ts';
+import { earliest, latest } from '../../lib/model/words.ts';
+import { listProfiledSources } from '../../lib/policy/confirmation.ts';
 import { findFleetMistake } from '../../lib/policy/fleet-membership.ts';
 import { buildStatus, type StatusFacts } from '../../lib/policy/policy-status.ts';
 import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
@@ -31,7 +32,7 @@ import { listUneditedSecrets } from '../observe/revisions/unedited-secrets.ts';
 import { newestTemplates, templateOfPod } from '../observe/workloads/observe-workloads.ts';
 import { doRenewalsNeedApproval } from '../plan/releases/index.ts';
 import { liveRevision } from '../plan/state/index.ts';
-import { judgeStatus, type StatusInput, sayStartupEdit, whyAllLive } from '../plan/status/index.ts';
+import { judgeStatus, type StatusInput, whyAllLive } from '../plan/status/index.ts';
 import type { ActContext } from './act-context.ts';
 import { acceptsUndo } from './advised-requests.ts';
 import { findHandleFaults } from './check-handles.ts';
@@ -87,10 +88,14 @@ export async function record(
   const findRevision = (name: string | null) =>
     contents.find((it) => it.name === name) ?? before?.revisions?.find((it) => it.name === name);
   const input = collectStatusInput(observed, context);
+  const wasWanted =
+    (before?.candidateRevision ?? before?.stableRevision) ===
+    (progress.candidate ?? progress.stable);
 
   const publicStatus = judgeStatus(situation, progress, {
     ...input,
     lastRead: reading.kind === 'unknown' ? situation.lastRead : undefined,
+    lastVerdicts: wasWanted ? before?.verdicts : undefined,
     acceptsUndo: () =>
       acceptsUndo(observed, progress, context.reloads.list(policy.metadata.namespace)),
   });
@@ -158,7 +163,6 @@ function buildMemory(
     renewed: renewedSources(observed, progress),
     uneditedSecrets: listUneditedSecrets(observed, progress),
     startupSources: observed.startupSources ?? [],
-    ...(sayStartupEdit(input) !== null && { lacksStartupEdit: true }),
     revoked: observed.revoked,
     stableKeys: listStableKeys(observed, progress),
     templates: listKnownTemplates(observed).filter((name) => !untriedTemplates?.includes(name)),
@@ -260,7 +264,7 @@ function statusPreconditions(
  */
 function collectStatusInput(observed: Observed, context: ActContext): StatusInput {
   const { sees, policies, gates } = context;
-  const { policy, situation, selected, addresses, references, restless } = observed;
+  const { policy, situation, selected, addresses, references, restless, reading } = observed;
   // A policy with a conflict has no pods.
   const vitals = situation.pods.length === 0 ? [] : selected.filter(isTargetPod);
   const departing = selected.filter(isBeingRemoved);
@@ -293,6 +297,10 @@ function collectStatusInput(observed: Observed, context: ActContext): StatusInpu
     unsafeToRestart: observed.unsafeToRestart,
     leftoverPins: observed.leftoverPins,
     startupSources: observed.startupSources,
+    editedAt: reading.kind === 'present' ? latest([...reading.editedAt.values()]) : undefined,
+    profiled: listProfiledSources(policy, observed.deliveries?.sources ?? []),
+    hasAskedForReloads: !isGenerated(policy) && !alwaysReplacesPods(policy),
+    namespace: policy.metadata.namespace,
     pinCommand: `kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`,
     whyLeftOut: (pod) => whyLeftOut(pod, observed),
     missingTarget: findMissingTarget(observed, context),
@@ -342,8 +350,8 @@ function isBeingRemoved(pod: Pod): boolean {
 
 /** The fields whose changes are written at most once in COUNTS_INTERVAL_MS. */
 function throttledFields(status: ReloadPolicyStatus = {}) {
-  const { pods, reads, failedPods, conditions, gates, memory } = status;
-  return [pods, reads, failedPods, conditions, gates, memory?.progress?.['edits']];
+  const { pods, verdicts, reads, failedPods, conditions, gates, memory } = status;
+  return [pods, verdicts, reads, failedPods, conditions, gates, memory?.progress?.['edits']];
 }
 
 /**
@@ -354,6 +362,7 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
   const {
     pods: _pods,
     reads: _reads,
+    verdicts = [],
     failedPods: _failedPods,
     message: _message,
     ...uncounted
@@ -371,6 +380,8 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
   return [
     others,
     otherMemory,
+    // `wait` reads the verdicts between rollouts. In a rollout, they change with each pod.
+    others.candidateRevision === undefined && verdicts.map(({ reason }) => reason),
     // A finding is compared by its code alone, because its text may contain counts.
     reasons.map((it) => FINDINGS.find((code) => code === it.reason) ?? it),
     conditions.map(({ message: _text, ...condition }) => condition),

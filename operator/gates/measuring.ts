@@ -32,6 +32,7 @@ import type { Measure, Measured, Measurement } from '../../lib/model/situation.t
 import type { Cancel, Clock, Log } from '../../lib/process/process.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { createBaselineKeeper } from './baseline-keeper.ts';
+import { createLogLineFinder } from './log-line-finder.ts';
 import { withStableMeasured } from './measure-stable.ts';
 
 type GatesOptions = Pick<GateContext, 'kube' | 'podOf' | 'askPod' | 'runInPod' | 'countersOf'> &
@@ -87,6 +88,7 @@ export function createGates(options: GatesOptions) {
       }),
   });
   const keeper = createBaselineKeeper(contextOf, measurements.run, options);
+  const logLines = createLogLineFinder(contextOf, options);
   const measuring = keepMeasuring({
     ...options,
     gatesOf: (spec, namespace, uid) =>
@@ -105,6 +107,7 @@ export function createGates(options: GatesOptions) {
   return {
     ...measuring,
     keepBaseline: keeper.keep,
+    findLogLine: logLines.find,
     /** Names each gate whose server is not allowed, so that the user knows before an edit. */
     warnOfServers: ({ metadata, spec }: ReloadPolicy): readonly string[] => {
       const warnings = mapGates(spec.gates, (kind, entry) => {
@@ -118,6 +121,11 @@ export function createGates(options: GatesOptions) {
       measuring.forget(uid);
       keeper.forget(uid);
       pages.forget(uid);
+      logLines.forget(uid);
+    },
+    stop: (): void => {
+      measuring.stop();
+      logLines.stop();
     },
   };
 }

@@ -86,7 +86,10 @@ export type ObserveContext = {
   /** The class that all policies of the namespace must follow, or null. */
   readonly bindingClassIn: (namespace: string) => string | null;
   readonly fleetLabelsOf: (namespace: string) => FleetLabels;
-  readonly gates: Pick<Gates, 'keep' | 'keepBaseline' | 'measured' | 'warnOfServers'>;
+  readonly gates: Pick<
+    Gates,
+    'keep' | 'keepBaseline' | 'measured' | 'warnOfServers' | 'findLogLine'
+  >;
   readonly webhook: WebhookHealth;
   /** The preflight checks, which test an edit before any pod gets it. */
   readonly checks: Pick<Checks, 'verdictOn' | 'hasFailed'>;

@@ -26,7 +26,7 @@ for (const [policy, what] of [
     test(`with ${what}, the variables of ${whose} wait for the next pod, or for the annotation`, async () => {
       const app = createApp({ ...policy, ...workload, container: { ...container, ...VARIABLES } });
       await app.edit(1, 300);
-      assert.deepEqual(summarize(app), [3, 'Healthy', 'AwaitingNextStart']);
+      assert.deepEqual(summarize(app), [3, 'Paused', 'RestartNeeded']);
 
       app.annotations[DELIVERY_ANNOTATION] = 'Restart';
       await app.run(300);
@@ -36,7 +36,7 @@ for (const [policy, what] of [
     test(`with ${what}, ${whose} with old pins on mounted files stay, and the status says so`, async () => {
       const app = createApp({ ...policy, ...workload, container });
       await app.edit(1, 300);
-      assert.deepEqual(summarize(app), [3, 'Paused', 'PinLeftOver']);
+      assert.deepEqual(summarize(app), [3, 'Paused', 'RestartNeeded']);
       assert.match(app.protection(), /no edit reaches pods that are still pinned .*web-1, web-2/);
     });
   }

@@ -53,28 +53,31 @@ async function createWithPassword() {
       secret = { version, writtenAt: app.now(), data: { ...secret.data, ...data } };
       await app.run(10);
     },
-    summarize: () => [app.status()?.phase, app.status()?.memory?.lacksStartupEdit === true],
+    summarize: () => [app.status()?.phase, app.status()?.verdicts?.[0]?.reason],
   };
 }
 
 test('the status names the pods that lack an edit of a variable, until they restart', async () => {
   const app = await createWithPassword();
   await app.write({ password: 'second' });
-  assert.deepEqual(app.summarize(), ['Healthy', true]);
-  assert.match(app.status()?.message ?? '', /3 of 3 pods have not loaded .* Secret db/);
+  assert.deepEqual(app.summarize(), ['Paused', 'OldVariable']);
+  assert.match(
+    app.status()?.message ?? '',
+    /3 of 3 pods started before the last edit of Secret db/,
+  );
 
   app.deletePods();
   await app.run(10);
-  assert.deepEqual(app.summarize(), ['Healthy', false]);
+  assert.deepEqual(app.summarize(), ['Healthy', 'Started']);
 });
 
 test('no pod lacks an edit of a key that it does not read, or one that was reverted', async () => {
   const app = await createWithPassword();
   await app.write({ other: 'b' });
-  assert.deepEqual(app.summarize(), ['Healthy', false]);
+  assert.deepEqual(app.summarize(), ['Healthy', 'Started']);
   await app.write({ password: 'second' });
   await app.write({ password: 'first' });
-  assert.deepEqual(app.summarize(), ['Healthy', false]);
+  assert.deepEqual(app.summarize(), ['Healthy', 'Started']);
 });
 
 test('the policy is not Healthy while a new pod crashes on the edit of a variable', async () => {

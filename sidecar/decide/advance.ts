@@ -72,7 +72,7 @@ export function advance(
     case 'fire':
       return afterFire(state, currentTry, result, now);
     case 'verify':
-      return afterVerify(state, currentTry, now);
+      return afterVerify(state, currentTry, result, now);
     // The remaining steps restore the last good files, after `failTry` or `leaveTry`.
     case 'back':
     case 'precheckBack':
@@ -160,12 +160,18 @@ function afterFire(
   return endAsApplied(state, currentTry, proof, now, { firedAt, tookMs: now - currentTry.since });
 }
 
-function afterVerify(state: SidecarState, currentTry: TryAt<'verify'>, now: number): Decision {
+function afterVerify(
+  state: SidecarState,
+  currentTry: TryAt<'verify'>,
+  result: WorkResult,
+  now: number,
+): Decision {
   const { before: oldProcesses, resumed: hasSidecarRestarted, firedAt, since } = currentTry;
   const tookMs = hasSidecarRestarted ? null : now - since;
   // The app's old workers may stay until their connections end. The next verify must ignore them.
   const nextState = markDraining(state, oldProcesses);
-  return endAsApplied(nextState, currentTry, 'Confirmed', now, { firedAt, tookMs });
+  const proof = result.kind === 'proved' && result.isSameAsBefore ? 'Delivered' : 'Confirmed';
+  return endAsApplied(nextState, currentTry, proof, now, { firedAt, tookMs });
 }
 
 function afterFailure(

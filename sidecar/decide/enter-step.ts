@@ -120,7 +120,7 @@ function workForStep(currentTry: Try, journal: Journal, now: number): Work {
       // A slow request may have used more than the whole timeout.
       const leastMs = openRequestMs === undefined ? -Infinity : timeoutMs / 2;
       const times = { timeoutMs: Math.max(leastMs, timeoutMs - usedMs), usedMs };
-      return { kind: 'verify', assign, onDisk, before, ...times, resumed };
+      return { kind: 'verify', assign, onDisk, before, ...times, resumed, previous: journal.good };
     }
     case 'back':
     case 'leave':

@@ -76,7 +76,7 @@ export type HandleRunner<Spec extends object> = {
   /** `fire` confirms that the app accepts the files. The app may still be loading them. */
   readonly confirmsEarly?: true;
   /** `fire` runs a command, so a read meanwhile may be that command's, or the app's. */
-  readonly mayReadFiles?: true;
+  readonly mayReadFiles?: (handle: Spec) => boolean;
   /** Whether `fire` gives the app the content of this key, so that the app need not read it. */
   readonly sendsKey?: (handle: Spec, key: string) => boolean;
   /** `findFault` repeats at this interval after it has passed, because a fault can come later. */

@@ -295,7 +295,7 @@ async function fire(
       runner.fire(handle, work.before, { ...context, ...limits }),
     );
   const reload = async (timeoutMs: number) => {
-    const result = await (runner.mayReadFiles
+    const result = await (runner.mayReadFiles?.(handle)
       ? reads.during('doubtful', () => tell(timeoutMs))
       : tell(timeoutMs));
     if (result.kind !== 'fired') return result;

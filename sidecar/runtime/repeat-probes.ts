@@ -51,7 +51,8 @@ export function createProbeRepeater({ now, sleep, passes, send }: Dependencies) 
       const assigned = newest;
       if (outcome.kind !== 'applied' || assigned?.content !== content) return;
       const runner = runnerFor(assigned.handle);
-      const mayStillReload = outcome.proof === (runner.confirmsEarly ? 'Confirmed' : 'Delivered');
+      const mayStillReload =
+        outcome.proof === 'Delivered' || (outcome.proof === 'Confirmed' && runner.confirmsEarly);
       if (!mayStillReload || !assigned.probes?.length) return;
       const deadline = now() - outcome.agoMs + assigned.timeoutMs;
       let pauseMs = runner.reloadsOnSwap ? WATCHER_PAUSE_MS : PAUSE_MS;

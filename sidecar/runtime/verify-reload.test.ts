@@ -44,3 +44,22 @@ for (const [args, expected, why] of [
   test(`verify has ${expected} for an app that ${why}`, async () => {
     assert.equal(await verifyApp(args[0], args[1], args[2], args[3]), expected);
   });
+
+for (const [before, now, isSameAsBefore, why] of [
+  ['v1', 'v2', undefined, 'has changed'],
+  ['v1', 'v1', true, 'is the same'],
+  ['v1', 'v1\r\n', true, 'has only got a line end'],
+  [undefined, 'v1', undefined, 'is new'],
+] as const)
+  test(`verify ${isSameAsBefore ? 'tells nothing' : 'confirms'} if its value ${why}`, async () => {
+    const equals = { source: 'configmaps/web', key: 'version' } as const;
+    const assign = { handle: { kind: 'signal', verify: { kind: 'http', equals } } };
+    const work = { assign, previous: { value: before }, onDisk: { value: now }, usedMs: 0 };
+    const read = ({ value }: { value?: string }) => value ?? assert.fail('no such key');
+    const result = await verifyReload(work as never, { now: () => 0, read } as never, {
+      reads: { excuse: () => {}, loadTimeLeftMs: () => 0 },
+      send: () => {},
+      check: async () => ({ kind: 'proved' }),
+    });
+    assert.deepEqual(result, { kind: 'proved', ...(isSameAsBefore && { isSameAsBefore }) });
+  });

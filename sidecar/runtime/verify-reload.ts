@@ -3,7 +3,8 @@
  * a minute reloads only then. So its timeout begins when it reads them.
  */
 
-import type { Reloading } from '../../lib/protocol/protocol.ts';
+import type { FileEntry, Reloading } from '../../lib/protocol/protocol.ts';
+import { nullIfFails } from '../files/folder.ts';
 import { runnerFor } from '../handles/index.ts';
 import type { HandleContext } from '../handles/kind.ts';
 import { verify } from '../handles/verify.ts';
@@ -42,9 +43,21 @@ export async function verifyReload(
   }
 
   const equals = handle.verify?.kind === 'http' ? handle.verify.equals : null;
-  if (result.kind === 'proved' && equals !== null)
-    reads.excuse(equals === 'Revision' ? 'all' : [nameOf(equals)]);
-  return result;
+  if (result.kind !== 'proved' || equals === null) return result;
+  reads.excuse(equals === 'Revision' ? 'all' : [nameOf(equals)]);
+  const isSameAsBefore = equals !== 'Revision' && hasSameValue(work, equals, context);
+  return isSameAsBefore ? { ...result, isSameAsBefore } : result;
+}
+
+/** An app that has ignored the edit answers with a value that the edit has not changed. */
+function hasSameValue(
+  { previous, onDisk }: VerifyWork,
+  { source, key }: Pick<FileEntry, 'source' | 'key'>,
+  { read }: HandleContext,
+): boolean {
+  // The old files may lack the key.
+  const before = previous && nullIfFails(() => read(previous, source, key).trim());
+  return typeof before === 'string' && before === read(onDisk, source, key).trim();
 }
 
 function isMerelyLate(result: WorkResult): boolean {

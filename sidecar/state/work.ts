@@ -82,6 +82,8 @@ type Verify = AppWork &
     readonly resumed: boolean;
     /** The part of the timeout that `fire` has used. `timeoutMs` is the rest. */
     readonly usedMs: number;
+    /** The files that the app had before. Absent on the way back to them. */
+    readonly previous?: DiskRevision | null;
   };
 
 /** The fields of all work that involves the app. */
@@ -116,7 +118,8 @@ export type WorkResult =
       /** The app has already confirmed the reload. */
       readonly proved?: true;
     }
-  | { readonly kind: 'proved' }
+  /** `isSameAsBefore`: the old files would have passed, too. */
+  | { readonly kind: 'proved'; readonly isSameAsBefore?: true }
   | Failure;
 
 /** Any kind of work can end with this result. */

@@ -39,7 +39,7 @@ spec:
           jsonPath: .status.wave
         - name: Up-to-date
           type: integer
-          jsonPath: .status.pods.applied
+          jsonPath: .status.pods.upToDate
         - name: Pods
           type: integer
           jsonPath: .status.pods.total
@@ -621,7 +621,7 @@ spec:
                             maxLength: 4096
                           x-kubernetes-list-type: atomic
                     fileWatch:
-                      description: For apps that watch their own files. No signal or request is sent. Use verify.http to confirm the reload; otherwise, only readiness and the gates are checked.
+                      description: For apps that watch their own files. No signal or request is sent. Use verify or check to confirm the reload.
                       type: object
                     model:
                       description: For model servers. Loads the new version alongside the old one, tests it, and then switches over. The old version keeps serving until the switch.
@@ -996,7 +996,7 @@ spec:
                             maxLength: 4096
                           x-kubernetes-list-type: atomic
                     verify:
-                      description: How to confirm that the app is running the revision. If omitted, reloaded pods report Delivered instead of Confirmed, and kubectl reload wait then exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The model and restart handles need no verify, nor does exec, unless its command ends in a signal.
+                      description: How to confirm that the app is running the revision. Without it, a reloaded pod counts as running the edit if the app has read each changed file, and check, preflight.command or a new pod has shown that the files are valid. Otherwise kubectl reload wait exits with 3. A gate does not confirm a reload, because an app can pass it on its old config. The model and restart handles need no verify, nor does exec, unless its command ends in a signal.
                       type: object
                       properties:
                         workers:
@@ -1032,7 +1032,7 @@ spec:
                                 - rule: self.matches("^\\$(\\.[A-Za-z_][-A-Za-z0-9_]*|\\[[0-9]{1,9}\\]|\\['[^']+'\\])*$")
                                   message: jsonPath must be a path such as $.config.version or $.items[0]['a name']
                             equals:
-                              description: "The expected response: either the content of a file in the revision, or the revision name. A match proves that the app has read this one value, if the value changes with each edit. Can only be omitted if you set expect and use handle.http with an endpoint that returns after the reload is complete."
+                              description: "The expected response: either the content of a file in the revision, or the revision name. A match proves that the app has read this one value. It confirms nothing if the edit has left that value as it was. Can only be omitted if you set expect and use handle.http with an endpoint that returns after the reload is complete."
                               type: object
                               properties:
                                 source:
@@ -1276,9 +1276,17 @@ spec:
                               message: auth.type can only be Certificate when scheme is HTTPS
                             - rule: has(self.equals) || has(self.expect)
                               message: verify.http must specify equals or expect
+                        log:
+                          description: "An RE2 pattern, such as settings reloaded. A pod confirms the reload if its app logs a matching line after the trigger: within the timeout, and with fileWatch within at least 70s. Choose a line that only a success prints. The operator searches the container that the handle names, or else those that mount the files. A missing line rolls nothing back: the pod is unknown, and kubectl reload wait exits with 3."
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                          x-kubernetes-validations:
+                            - rule: "''.matches(self) in [true, false]"
+                              message: log must be a valid RE2 regular expression; lookarounds and backreferences are not supported
                       x-kubernetes-validations:
-                        - rule: has(self.workers) != has(self.http)
-                          message: verify must specify exactly one of workers or http
+                        - rule: "[has(self.workers), has(self.http), has(self.log)].filter(given, given).size() == 1"
+                          message: verify must specify exactly one of workers, http or log
                     timeout:
                       description: The time limit for each attempt on a pod, including the check, the reload and verification. The app may be unready for this long. A Ready pod gets at least 5m to answer the request of the handle http. Without verify, the first wave also waits this long for the app to load its files, unless the sidecar has seen the app read them. A duration from 1s to 10m.
                       type: string
@@ -2826,7 +2834,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
                 phase:
-                  description: "A summary of the policy's state. Healthy: no rollout is pending and no pods are known to be failing. Progressing: a rollout is in progress. Paused: the policy is waiting for a person, a window or another policy, and no pods are failing. Degraded: a rollout has failed, or pods are failing."
+                  description: "A summary of the policy's state. Healthy: no rollout is pending, and no pods are known to be failing or to need a restart. Progressing: a rollout is in progress. Paused: the policy is waiting for a person, a restart, a window or another policy, and no pods are failing. Degraded: a rollout has failed, or pods are failing."
                   type: string
                   enum:
                     - Healthy
@@ -3223,22 +3231,32 @@ spec:
                       format: int64
                       minimum: 0
                     applied:
-                      description: The number of pods that have applied their assigned revision.
+                      description: The number of pods that have the files or the pin of their assigned revision.
                       type: integer
                       format: int64
                       minimum: 0
                     confirmed:
-                      description: The number of pods that are confirmed to be running their assigned revision, because handle.verify or the command of handle.exec passed, or they started with it and became Ready.
+                      description: The number of pods that have confirmed their assigned revision, because their sidecar saw handle.verify or the command of handle.exec pass, or they started with it and became Ready.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    upToDate:
+                      description: The number of pods that run the candidate revision, or the stable revision between rollouts. See verdicts.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    lacking:
+                      description: The number of pods that are known to lack that revision, or an edit of a Live source.
                       type: integer
                       format: int64
                       minimum: 0
                     told:
-                      description: The number of pods whose app was told to reload, with nothing that confirms it.
+                      description: The number of pods whose app was told to reload, and whose sidecar has no confirmation.
                       type: integer
                       format: int64
                       minimum: 0
                     unknown:
-                      description: The number of pods whose revision is unknown, because they read the sources directly and started before the last edit.
+                      description: The number of pods that are not known to run that revision, or to lack it.
                       type: integer
                       format: int64
                       minimum: 0
@@ -3252,6 +3270,51 @@ spec:
                       type: integer
                       format: int64
                       minimum: 0
+                verdicts:
+                  description: Whether the pods run the candidate revision, or the stable revision between rollouts. There is one entry for each reason, the most serious first. Pods that have yet to start, and those of a lost node, have none. During a rollout, the entries can be up to 10 seconds old.
+                  type: array
+                  maxItems: 32
+                  items:
+                    type: object
+                    required:
+                      - state
+                      - reason
+                      - pods
+                      - message
+                    properties:
+                      state:
+                        description: Whether these pods run the edit.
+                        type: string
+                        enum:
+                          - Runs
+                          - Lacks
+                          - Unknown
+                      reason:
+                        description: Why, such as Started or Unread. For a list, see docs/reference/conditions.md.
+                        type: string
+                        maxLength: 64
+                      pods:
+                        description: The number of these pods.
+                        type: integer
+                        format: int64
+                        minimum: 0
+                      names:
+                        description: Up to 20 of these pods. Absent if they run the edit, or another revision.
+                        type: array
+                        maxItems: 20
+                        items:
+                          type: string
+                          maxLength: 253
+                        x-kubernetes-list-type: atomic
+                      message:
+                        description: A human-readable explanation.
+                        type: string
+                        maxLength: 180
+                      next:
+                        description: What you can do about it.
+                        type: string
+                        maxLength: 512
+                  x-kubernetes-list-type: atomic
                 deliveries:
                   description: How edits to each source reach the pods. Only set for generated policies.
                   type: array

@@ -4,7 +4,7 @@
  */
 
 import type { AppReads } from '../../../lib/model/pod.ts';
-import type { TargetPod } from '../../../lib/model/situation.ts';
+import type { Millis, Running, TargetPod } from '../../../lib/model/situation.ts';
 import type { Container } from '../../../lib/workloads/containers.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { Report, ReportedReads } from '../../link/report.ts';
@@ -17,32 +17,50 @@ export function withAppReads(
   sidecar: string | null,
 ): TargetPod {
   const { running } = converted;
-  const reported = report?.reads;
-  if (running === null || reported === undefined) return converted;
-  if (reported.content !== report?.running?.content) return converted;
-  const { readAt, startOnly, isBlind } = reported;
-  if (reported.files.length === 0 && startOnly.length === 0 && !isBlind) return converted;
-
+  if (running === null) return converted;
   const readers = listReaders(pod, sidecar);
-  const files = reported.files.map((it) => ({
+  const hasRestarted =
+    readers.length > 0 &&
+    readers.every(({ starts }) => starts.length > 1 && startOf(starts) > running.at);
+  const reported = report?.reads?.content === report?.running?.content ? report?.reads : undefined;
+  const hasReads = reported?.files.length || reported?.startOnly.length || reported?.isBlind;
+  if (!hasRestarted && !hasReads) return converted;
+  return {
+    ...converted,
+    running: {
+      ...running,
+      ...(hasRestarted && { hasRestarted }),
+      ...(hasReads && reported && judgeReads(running, reported, readers)),
+    },
+  };
+}
+
+function judgeReads(
+  { proof }: Running,
+  { files: reported, readAt, startOnly, isBlind }: ReportedReads,
+  readers: readonly Container[],
+): Partial<Running> {
+  const files = reported.map((it) => ({
     file: it.file,
     state: judgeFile(it, readers),
     isEarlier: it.isEarlier,
   }));
   const isUnread = files.some(({ state }) => state === 'Unread');
+  // inotify names no process, so a read may be that of another container.
+  const isShared = readers.length > 1;
   return {
-    ...converted,
-    running: {
-      ...running,
-      ...(isUnread && running.proof === 'Confirmed' && { proof: 'Delivered' }),
-      // inotify names no process, so a read may be that of another container.
-      ...(readAt !== undefined && readers.length === 1 && { readAt }),
-      reads: { files, startOnly, isBlind },
-    },
+    ...(isUnread && proof === 'Confirmed' && { proof: 'Delivered' }),
+    ...(readAt !== undefined && readers.length === 1 && { readAt }),
+    reads: { files, startOnly, isBlind, ...(isShared && { isShared }) },
   };
 }
 
-function listReaders(pod: Pod, sidecar: string | null): readonly Container[] {
+function startOf(starts: readonly Millis[]): Millis {
+  return starts.at(-1) ?? 0;
+}
+
+/** The running containers that mount the files of that sidecar. */
+export function listReaders(pod: Pod, sidecar: string | null): readonly Container[] {
   const { containers, nativeSidecars = [], fileReaders } = pod;
   const names = fileReaders?.[sidecar ?? ''];
   if (names === undefined) return containers;
@@ -55,14 +73,14 @@ function judgeFile(
   readers: readonly Container[],
 ): AppReads['files'][number]['state'] {
   if (state === 'Read' || state === 'Unknown') return state;
-  const startOf = ({ starts }: Container) => starts.at(-1) ?? 0;
-  const startedOnIt = (it: Container) =>
-    startOf(it) > at || same.some(({ from, to }) => startOf(it) > from && startOf(it) <= to);
+  const startedOnIt = ({ starts }: Container) =>
+    startOf(starts) > at ||
+    same.some(({ from, to }) => startOf(starts) > from && startOf(starts) <= to);
   // Without readers, only an init container has read the file, and it never runs again.
   const haveAll = (test: (it: Container) => boolean) => readers.length > 0 && readers.every(test);
   if (haveAll(startedOnIt)) return 'Read';
   if (haveAll((it) => startedOnIt(it) || it.endedAt !== null)) return 'Unknown';
   if (state === 'Unread') return state;
-  const hasOtherVersion = readers.some((it) => startOf(it) > firstAt && !startedOnIt(it));
+  const hasOtherVersion = readers.some((it) => startOf(it.starts) > firstAt && !startedOnIt(it));
   return hasOtherVersion ? 'Unread' : 'Read';
 }

@@ -54,6 +54,7 @@ import {
 } from './selected-pods.ts';
 import { makeRoom } from './small-volumes.ts';
 import { isReplacedNow } from './startup-keys.ts';
+import { createLogLineReader } from './verify-log.ts';
 
 type ReconcileInput = {
   readonly policy: ReloadPolicy;
@@ -102,8 +103,11 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     hasOldPins,
   );
   const namedContainer = targetContainer(policy.spec.handle);
-  const confirmsEarly = commandOf(policy.spec.handle) !== null && !policy.spec.handle.verify;
-  const confirms = confirmsEdits(policy.spec.handle);
+  const { verify } = policy.spec.handle;
+  const verifiesLog = verify?.log !== undefined;
+  const confirmsEarly = commandOf(policy.spec.handle) !== null && (!verify || verifiesLog);
+  const withLogLine = createLogLineReader(policy, progress, context);
+  const confirms = confirmsEdits(policy.spec.handle) && !verifiesLog;
   const isSystemNamespace = ['kube-system', context.namespace].includes(namespace);
   const harmOf = createHarmLookup(policy, context);
   const missing = findPodsWithoutSidecar(policy, isSystemNamespace ? [] : pods, input, harmOf);
@@ -163,7 +167,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       namedContainer,
     );
     const converted = withAppReads(unchecked, pod, report, findSidecar(pod));
-    return confirmsEarly ? withCommandProof(converted, confirms) : converted;
+    return withLogLine(confirmsEarly ? withCommandProof(converted, confirms) : converted, pod);
   };
   return {
     /** The link address of the policy's sidecar, by pod uid. */

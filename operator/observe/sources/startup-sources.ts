@@ -1,6 +1,7 @@
 /**
- * Follows the Live sources that pods read only as they start, in variables or by subPath. Running
- * pods do not get their edits, and plan/status/startup-edits.ts reports that.
+ * Follows the edits of Live sources, for plan/status/live-source-edits.ts:
+ * - Running pods do not get an edit that they read only as they start, in variables or by subPath.
+ * - No wave tries an edit of a mounted source. That is news, unless the user has chosen Live.
  */
 
 import type { StartupSource } from '../../../crds/memory.ts';
@@ -28,11 +29,14 @@ export async function observeStartupSources(
   );
   const pods = live.length === 0 ? [] : workloads.selected.filter(isTargetPod);
   const found: StartupSource[] = [];
-  for (const { source } of live.slice(0, SOURCES_MAX)) {
+  for (const { source, reason } of live.slice(0, SOURCES_MAX)) {
     const before = policy.status?.memory?.startupSources?.find((it) => it.source === source);
-    const readers = pods.filter(({ startsOn }) => startsOn?.includes(source));
-    if (readers.length === 0) continue;
-    const keys = describeKeys(readers, sourceFor(names, source));
+    const atStart = pods.filter(({ startsOn }) => startsOn?.includes(source));
+    const isMounted = atStart.length === 0;
+    // A source that keeps changing has its own gap, and each of its edits would cost a write.
+    const isExpected = reason === 'Annotated' || reason === 'KeepsChanging';
+    if (pods.length === 0 || (isMounted && isExpected)) continue;
+    const keys = isMounted ? MOUNTED : describeKeys(atStart, sourceFor(names, source));
     const present = await readAgain(policy.metadata.namespace, source, keys, before, context).catch(
       // A read error is never a change, and must not hold the other sources.
       () => before,
@@ -41,6 +45,8 @@ export async function observeStartupSources(
   }
   return found;
 }
+
+const MOUNTED = { print: 'mounted', isRead: () => true };
 
 function describeKeys(readers: readonly Pod[], source: string) {
   if (readers.some(({ keysRead }) => keysRead === undefined))
@@ -61,9 +67,14 @@ async function readAgain(
   const object = parseSourceKey(source);
   const watched = discovery.versionOf(object.kind, namespace, object.name) ?? '';
   if (before?.version === watched && before.keys === keys) return before;
-  const { version, digest, writtenAt } = await revisions.digestKeysRead(namespace, object, isRead);
+  const { version, digest, writtenAt, isRenewed } = await revisions.digestKeysRead(
+    namespace,
+    object,
+    isRead,
+  );
   const read = { source, version, keys, writtenAt };
-  if (before === undefined) return { ...read, values: [{ digest, since: 0 }] };
+  const isRenewal = isRenewed && keys === MOUNTED.print;
+  if (before === undefined || isRenewal) return { ...read, values: [{ digest, since: 0 }] };
 
   const last = before.values.at(-1) ?? { digest, since: 0 };
   // Running pods keep their values while the object is missing.

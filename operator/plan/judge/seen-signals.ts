@@ -15,13 +15,26 @@ import { MIN_JUDGED_BAKE_MS, measurementsOf, watchedSince } from './measurements
 
 /** The record changes only when a bake ends, because the status is then written anyway. */
 export function recordSignals(before: View, after: State): State {
-  if (!hasCandidate(before) || before.rollout.kind !== 'Baking') return after;
+  const bake = findEndedBake(before, after);
+  return bake === null ? after : { ...after, signals: addBake(bake.view, bake.hasPassed) };
+}
+
+/** Null unless this step has ended a bake. */
+export function findEndedBake(
+  before: View,
+  { rollout }: State,
+): { readonly view: ActiveView; readonly hasPassed: boolean } | null {
+  if (!hasCandidate(before) || before.rollout.kind !== 'Baking') return null;
   const { number, wave, waves } = before.rollout;
-  const { rollout } = after;
   const isSameRollout = rollout.number === number;
-  if (isSameRollout && rollout.kind === 'Baking' && rollout.wave === wave) return after;
+  if (isSameRollout && rollout.kind === 'Baking' && rollout.wave === wave) return null;
   const hasPassed = isSameRollout && rollout.waves[waves.length - 1]?.passedAt != null;
-  return { ...after, signals: addBake(before, hasPassed) };
+  return { view: before, hasPassed };
+}
+
+/** Whether a gate of this bake could have seen that requests fail. */
+export function hasJudgedRequests(view: ActiveView): boolean {
+  return !isBlind(readBake(view));
 }
 
 /** Whether the gates had time to judge the rollout that succeeds now, and saw no request. */
@@ -36,19 +49,10 @@ function addBake(view: ActiveView, hasPassed: boolean): SeenSignals | null {
   const gates = view.policy.gates.filter(canJudgeRequests);
   if (gates.length === 0) return known;
 
-  const decided = judgeGates(view).filter(restsOnRequests);
-  const judging = gates.filter(({ name }) => decided.some(({ gate }) => gate === name));
-  const comparisons = gates
-    .filter(({ kind }) => kind === 'errors')
-    .flatMap(({ name }) => measurementsOf(view, name))
-    .filter((it) => it.kind === 'compared');
-  // A new leader has no baseline, so it reads nothing from an only pod.
-  const hasReadNoPod = comparisons.length > 0 && comparisons.every((it) => !it.signals);
+  const { sources, gates: otherGates, hasVerdict, hasReadNoPod } = readBake(view);
   const isConclusive = hasPassed && wasWholeBake(view) && (known === null || !hasReadNoPod);
-  if (known === null && !isConclusive && judging.length === 0) return null;
+  if (known === null && !isConclusive && !hasVerdict) return null;
 
-  const sources = comparisons.flatMap(({ signals = [] }) => signals);
-  const otherGates = judging.filter(({ kind }) => kind !== 'errors').map(({ name }) => name);
   const replacesRecord = isConclusive && known?.rollout !== view.rollout.number;
   const kept = replacesRecord ? null : known;
   const keptGates = kept?.gates.filter((gate) => gates.some(({ name }) => name === gate));
@@ -56,6 +60,24 @@ function addBake(view: ActiveView, hasPassed: boolean): SeenSignals | null {
     rollout: kept?.rollout ?? view.rollout.number,
     sources: union(sources, kept?.sources),
     gates: union(otherGates, keptGates),
+  };
+}
+
+/** What the gates have read in this bake alone. */
+function readBake(view: ActiveView) {
+  const gates = view.policy.gates.filter(canJudgeRequests);
+  const decided = judgeGates(view).filter(restsOnRequests);
+  const judging = gates.filter(({ name }) => decided.some(({ gate }) => gate === name));
+  const comparisons = gates
+    .filter(({ kind }) => kind === 'errors')
+    .flatMap(({ name }) => measurementsOf(view, name))
+    .filter((it) => it.kind === 'compared');
+  return {
+    sources: comparisons.flatMap(({ signals = [] }) => signals),
+    gates: judging.filter(({ kind }) => kind !== 'errors').map(({ name }) => name),
+    hasVerdict: judging.length > 0,
+    // A new leader has no baseline, so it reads nothing from an only pod.
+    hasReadNoPod: comparisons.length > 0 && comparisons.every((it) => !it.signals),
   };
 }
 

@@ -50,7 +50,7 @@ function sayChecks(view: ActiveView): string {
   const unfinished = gates.filter(({ kind }) => kind === 'wait').map(({ gate }) => gate);
   return [
     `${pods} stayed Ready for ${baked}`,
-    ...(isBlind ? ['no gate saw enough requests to tell whether they fail'] : []),
+    ...(isBlind ? ['judged by probes only, since no gate saw enough requests'] : []),
     ...unfinished.map(
       (gate) => `the next change came before gate ${gate} had judged the last wave`,
     ),

@@ -107,3 +107,4 @@ export {
   type Unpinned,
   unpinnedSince,
 } from './unpinned.ts';
+export { type Edit, judgePod, judgeUnread, type PodVerdict } from './verdict.ts';

@@ -14,7 +14,8 @@
  * | 8 | any               |                                             | as proposed            |
  *
  * "All is well" means Healthy, or Paused only because no pod is managed. Each `check…` function
- * returns null if its row does not match. `checkServing` then checks a Healthy result of any row.
+ * returns null if its row does not match. A Healthy result of any row is then checked by
+ * `checkServing`, and by check-verdicts.ts.
  *
  * A policy is "at rest" while it is Healthy or Paused. While it is Progressing, failing pods do not
  * change the phase, because the rollout may be the fix.
@@ -24,11 +25,11 @@ import { isQuarantined } from '../../../lib/model/progress.ts';
 import type { Finding, PublicStatus } from '../../../lib/model/public-status.ts';
 import { codeOf, phaseOf, sayReasons, traitsOf } from '../../../lib/model/reasons.ts';
 import type { Progress, Reason, Situation } from '../../../lib/model/situation.ts';
+import type { VerdictGroup } from '../../../lib/model/verdicts.ts';
 import { isCutOff, startedPods } from '../pods/index.ts';
 import { causeOf, liveRevision } from '../state/index.ts';
 import { GAP_EFFECTS, type Gap, type StatusInput } from './protection-gaps.ts';
 import type { Health } from './reported-health.ts';
-import { sayStartupEdit } from './startup-edits.ts';
 
 /** A phase, with the reason and the message of its conditions. */
 export type Summary = Pick<PublicStatus, 'phase' | 'findings' | 'message'> & {
@@ -45,6 +46,7 @@ export type StatusFacts = {
   readonly input: StatusInput;
   readonly health: Health;
   readonly gaps: readonly Gap[];
+  readonly verdicts: readonly VerdictGroup[];
 };
 
 export function checkPhase(facts: StatusFacts): Summary {
@@ -70,21 +72,11 @@ export function checkServing(summary: Summary, facts: StatusFacts): Summary {
   const { pods, workloads } = situation;
   const vitals = [...input.vitals, ...input.departing];
   if (summary.phase !== 'Healthy' || codeOf(progress.reasons) === 'Left') return summary;
-  if (vitals.some(({ readySince }) => readySince !== undefined))
-    return withStartupEdit(summary, input);
+  if (vitals.some(({ readySince }) => readySince !== undefined)) return summary;
   const wantsPods = pods.length > 0 || workloads.some(({ wanted }) => wanted > 0);
   if (!wantsPods) return summary;
   const unserved = withFinding(summary, { reason: 'NoPodServing', text: 'no pod is Ready' });
   return { ...unserved, phase: 'Progressing' };
-}
-
-/** The phase stays Healthy, as for any edit that waits for the next pod. A gap stays first. */
-function withStartupEdit(summary: Summary, input: StatusInput): Summary {
-  const finding = sayStartupEdit(input);
-  if (finding === null) return summary;
-  const { findings, message } = summary;
-  if (findings.length === 0) return withFinding(summary, finding);
-  return { ...summary, findings: [...findings, finding], message: `${message}; ${finding.text}` };
 }
 
 /** Puts the finding before all that the summary says. */
@@ -123,11 +115,8 @@ function checkFailingPods(facts: StatusFacts): Summary | null {
   return { ...degraded, message: `${degraded.message}; ${sayReasons(progress.reasons)}` };
 }
 
-/** Row 3. A leftover pin keeps back an edit that the running pod should get, so it stays Paused. */
-function checkNextStart({ progress: { reasons }, gaps }: StatusFacts): Summary | null {
-  const leftovers = gaps.filter(({ reason }) => reason === 'PinLeftOver');
-  if (codeOf(reasons) === 'AwaitingNextStart' && leftovers.length > 0)
-    return fromFindings('Paused', leftovers);
+/** Row 3. */
+function checkNextStart({ progress: { reasons } }: StatusFacts): Summary | null {
   const [first, ...ofNextEdit] = reasons;
   if (first?.reason === 'AwaitingScaleUp' && ofNextEdit[0]?.reason === 'RevisionComesNext')
     return fromReasons(phaseOf(ofNextEdit), ofNextEdit);

@@ -5,20 +5,31 @@
 
 import { DELIVERY_REASONS, sayHowToUndoLive } from '../../../lib/model/delivery.ts';
 import { sayNames } from '../../../lib/model/first-names.ts';
+import { isByProbesOnly } from '../../../lib/model/progress.ts';
 import type { Condition } from '../../../lib/model/public-status.ts';
 import { codeOf, sayReasons } from '../../../lib/model/reasons.ts';
-import type { Progress, Reason } from '../../../lib/model/situation.ts';
+import { canJudgeRequests } from '../../../lib/model/signal-sources.ts';
+import type { Policy, Progress, Reason } from '../../../lib/model/situation.ts';
 import { isLongBacklog } from '../holds/index.ts';
 import type { StatusFacts } from './check-phase.ts';
 import { isMadeLive, isUnprotected, type StatusInput } from './protection-gaps.ts';
 
-export function sayProtection({ gaps, input, progress }: StatusFacts): Condition {
+export function sayProtection({ gaps, input, progress, situation }: StatusFacts): Condition {
   const [gap] = gaps;
   const allIsWell = 'every pod is pinned or has the sidecar, and the operator sees the sources';
   const findings = gap ? gaps.map(({ text }) => text) : [allIsWell];
-  const message = [...findings, ...sideNotes(input), ...sayTooFast(input, progress)].join('; ');
+  const blindness = gap ? [] : sayBlindness(situation.policy, progress);
+  const notes = [...blindness, ...sideNotes(input), ...sayTooFast(input, progress)];
+  const message = [...findings, ...notes].join('; ');
   if (gap) return { type: 'Protected', status: 'False', reason: gap.reason, message };
   return { type: 'Protected', status: 'True', reason: 'Protected', message };
+}
+
+/** An edit that fails requests behind green probes would not be stopped. */
+function sayBlindness({ gates }: Policy, progress: Progress): readonly string[] {
+  if (!gates.some(canJudgeRequests)) return ['edits are judged by probes only'];
+  const wasBlind = isByProbesOnly({ ...progress, candidate: null });
+  return wasBlind ? ['the last edit was judged by probes only'] : [];
 }
 
 /** Remarks that are added to the condition's message, but do not make it False. */

@@ -16,6 +16,7 @@ import { sayNames } from '../../../lib/model/first-names.ts';
 import type { Finding } from '../../../lib/model/public-status.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { Millis, Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import type { VerdictGroup } from '../../../lib/model/verdicts.ts';
 import { byName, followsLiveSources } from '../pods/index.ts';
 import type { PodVitals } from './reported-health.ts';
 
@@ -30,7 +31,6 @@ export const GAP_EFFECTS = {
   Unmanaged: 'pauses',
   SecretsUnseen: 'pauses',
   PodsMayBeOlder: 'pauses',
-  PinLeftOver: 'pauses',
   WebhookBlocked: 'pauses',
   CommandOutdated: 'pauses',
   HandleUnusable: 'pauses',
@@ -38,6 +38,8 @@ export const GAP_EFFECTS = {
   SidecarMissing: 'isReported',
   WorkloadMissing: 'isReported',
   NoPods: 'none',
+  // The verdict `LeftoverPin` pauses the policy.
+  PinLeftOver: 'none',
   SourceReadLive: 'none',
   WebhookDown: 'none',
   PodsUnpinned: 'none',
@@ -73,8 +75,17 @@ export type StatusInput = {
   readonly unsafeToRestart?: ReadonlyMap<Uid, Harm>;
   /** The pods that only a person may replace, and whose pins keep edits from them. */
   readonly leftoverPins?: ReadonlySet<Uid> | undefined;
-  /** The Live sources that pods read only as they start. */
+  /** The Live sources whose edits are compared with the starts of pods. */
   readonly startupSources?: readonly StartupValues[] | undefined;
+  /** The last edit of the sources that the policy follows. */
+  readonly editedAt?: Millis | undefined;
+  /** The sources whose reload a profile judges. */
+  readonly profiled?: readonly string[];
+  /** The verdicts in the status, if they are about the same revision. */
+  readonly lastVerdicts?: readonly VerdictGroup[] | undefined;
+  /** A person wrote the policy, with a handle that reloads. */
+  readonly hasAskedForReloads?: boolean;
+  readonly namespace: string;
   /** The command that protects this policy's existing pods. */
   readonly pinCommand: string;
   /** Whether `kubectl reload undo` would be accepted. Only asked while pods are failing. */
@@ -177,12 +188,14 @@ function findSourcesMadeLive({ deliveries = [] }: StatusInput): readonly Gap[] {
 }
 
 /** A pod that was pinned under an earlier delivery gets no edit of that source. */
-function findLeftoverPins(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
+export function createLeftoverTest(input: StatusInput): (pod: TargetPod) => boolean {
   const isAllLive = whyAllLive(input) !== null;
-  if (!isAllLive && !input.leftoverPins?.size) return [];
-  const missesEdits = ({ uid, pin }: TargetPod) =>
-    input.leftoverPins?.has(uid) || (isAllLive && pin?.isLeftover && !pin.needsUnpin);
-  const pinned = sortedNames(pods.filter(missesEdits));
+  return ({ uid, pin }) =>
+    input.leftoverPins?.has(uid) || (isAllLive && pin?.isLeftover === true && !pin.needsUnpin);
+}
+
+function findLeftoverPins(pods: readonly TargetPod[], input: StatusInput): readonly Gap[] {
+  const pinned = sortedNames(pods.filter(createLeftoverTest(input)));
   if (pinned.length === 0) return [];
   const text = `no edit reaches pods that are still pinned (${sayNames(pinned)}): delete them when a restart is safe`;
   return [{ reason: 'PinLeftOver', text }];

@@ -23,6 +23,7 @@ export type PodVitals = {
   readonly name: string;
   readonly bornAt: Millis;
   readonly begunAt?: Millis;
+  readonly refersTo?: readonly string[];
   readonly startsOn?: readonly string[];
   readonly firstReadyAt?: Millis;
   readonly readySince?: Millis;

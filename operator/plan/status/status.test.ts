@@ -40,7 +40,8 @@ function judge(kinds: readonly PodKind[], { progress, input, situation }: Given 
   const pods = all.map(({ kind, ...pod }) => ({
     ...pod,
     managed: kind !== 'plain',
-    pin: { mayBeOlder: kind === 'older' },
+    link: { kind: 'connected' },
+    pin: { on: ['r2'], blocked: null, mayBeOlder: kind === 'older' },
   }));
   const crashing = {
     unreadySince: 2,
@@ -52,6 +53,7 @@ function judge(kinds: readonly PodKind[], { progress, input, situation }: Given 
       pods,
       now: NOW,
       source: { kind: 'present', revision: 'r2' },
+      policy: { gates: [], timeoutMs: 20_000 },
       measured: null,
       removed: [],
       workloads: [],
@@ -75,6 +77,7 @@ function judge(kinds: readonly PodKind[], { progress, input, situation }: Given 
       unguarded: new Set(
         all.filter(({ kind }) => kind !== 'pinned' && kind !== 'crashing').map(({ uid }) => uid),
       ),
+      namespace: 'shop',
       pinCommand: 'kubectl reload pin web -n shop',
       whyLeftOut: () => null,
       jobs: 0,
@@ -249,7 +252,14 @@ for (const [kinds, given, summary, why] of [
 
 test('a policy is not Healthy until every sidecar reports the stable revision', () => {
   const pods = [
-    { uid: 'web-1', name: 'web-1', managed: true, phase: 'running', running: { revision: 'r1' } },
+    {
+      uid: 'web-1',
+      name: 'web-1',
+      managed: true,
+      phase: 'running',
+      link: { kind: 'connected' },
+      running: { revision: 'r1' },
+    },
   ] as never;
   assert.equal(judge(['pinned'], { situation: { pods } }).phase, 'Progressing');
 });
@@ -596,19 +606,27 @@ test('an unread edit is the suspect if a new pod crashes, and no restart is advi
     name,
     managed: true,
     link: { kind: 'connected' },
-    running: { revision: 'r2', reads: { files } },
+    asked: null,
+    running: { revision: 'r2', at: 0, reads: { files, startOnly: [] } },
   }));
   const situation = { pods } as unknown as Situation;
-  assert.match(judge(['pinned', 'pinned'], { situation }).message, /restart them/);
+  const adviceOf = (given: Given) => judge(['pinned', 'pinned'], given).verdicts[0]?.next ?? '';
+  assert.match(
+    adviceOf({ situation }),
+    /restartOn.* when a restart is safe, run kubectl delete pod/,
+  );
   const withState = { ...situation, isGenerated: true, harm: 'HoldsState' } as const;
-  const advice = judge(['pinned', 'pinned'], { situation: withState }).message;
+  const advice = adviceOf({ situation: withState });
   assert.match(advice, /delivery=Reload/);
-  assert.doesNotMatch(advice, /restart them|=Restart/);
+  assert.doesNotMatch(advice, /restartOn|=Restart/);
 
   const ready = pods.map(({ uid, name }) => {
     return { uid, name, bornAt: 0, readySince: 1, unreadySince: null, containers: [] };
   });
-  const { message } = judge([], { situation, input: { vitals: [crashesAtStart, ...ready] } });
-  assert.match(message, /web-1 fails \(container app ended with exit code 1\).* likely cause/);
-  assert.doesNotMatch(message, /restart them/);
+  const message = adviceOf({ situation, input: { vitals: [crashesAtStart, ...ready] } });
+  assert.match(
+    message,
+    /^fix or revert .* web-1 fails on it \(container app ended with exit code 1\)/,
+  );
+  assert.doesNotMatch(message, /kubectl/);
 });

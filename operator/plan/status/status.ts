@@ -3,21 +3,21 @@
  * conditions. No decision of the planner depends on the result.
  */
 
-import { HARMS } from '../../../lib/model/delivery.ts';
 import type { Condition, PublicStatus } from '../../../lib/model/public-status.ts';
 import type { Millis, Progress, Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import { earliest } from '../../../lib/model/words.ts';
 import {
   checkPhase,
   checkServing,
   type StatusFacts,
   type Summary,
   whyInactive,
-  withFinding,
 } from './check-phase.ts';
+import { checkVerdicts } from './check-verdicts.ts';
+import { listVerdicts } from './list-verdicts.ts';
 import { sayInactive, sayProtection } from './protected-condition.ts';
 import { findGaps, type StatusInput, whyAllLive } from './protection-gaps.ts';
 import { judgeHealth } from './reported-health.ts';
-import { findUnread } from './unread-files.ts';
 
 export function judgeStatus(
   situation: Situation,
@@ -25,7 +25,7 @@ export function judgeStatus(
   input: StatusInput,
 ): PublicStatus {
   const health = judgeHealth(input.vitals, situation.now, progress, createRevisionTimes(situation));
-  const { failing, changesAt } = health;
+  const { failing } = health;
 
   // A policy is not in force if, for example, it only observes, is leaving, or lacks a right.
   const inactiveReasons = whyInactive(progress);
@@ -33,18 +33,18 @@ export function judgeStatus(
   // A "gap" is a weakness in the protection, such as a pod without a pin.
   const gaps = isInForce ? findGaps(situation, input) : [];
 
-  const facts = { situation, progress, input, health, gaps };
-  const own = withDeliveryNote(
-    withUnreadNote(checkServing(checkPhase(facts), facts), facts),
-    facts,
-  );
+  const known = { situation, progress, input, health, gaps };
+  const { verdicts, changesAt: verdictsChangeAt } = listVerdicts(known);
+  const changesAt = earliest([health.changesAt, verdictsChangeAt]);
+  const facts: StatusFacts = { ...known, verdicts };
+  const own = checkVerdicts(checkServing(checkPhase(facts), facts), facts);
   // Another policy may have decided about the same edit, or the fleet's class may have a typo.
   const { phase, findings } = own;
   const message = [own.message, input.otherVerdict, input.unreadEntry].filter(Boolean).join('; ');
   const protection = isInForce ? sayProtection(facts) : sayInactive(inactiveReasons);
-  const conditions = [...conditionsOfPhase({ ...own, message }), protection];
+  const conditions = [...conditionsOfPhase({ ...own, message }, input), protection];
   const protectedCount = isInForce ? countProtectedPods(input) : 0;
-  return { phase, findings, message, conditions, failing, protectedCount, changesAt };
+  return { phase, findings, message, conditions, verdicts, failing, protectedCount, changesAt };
 }
 
 /**
@@ -72,41 +72,22 @@ function countProtectedPods(input: StatusInput): number {
   return input.vitals.length + input.departing.length - unprotected.size;
 }
 
-/** A rollout reports its own missing reads. */
-function withUnreadNote(summary: Summary, { situation, health }: StatusFacts): Summary {
-  const unread = summary.phase === 'Healthy' ? findUnread(situation, health) : null;
-  return unread === null ? summary : withFinding(summary, unread);
-}
-
-/**
- * Adds a warning to a Healthy status if a source has the delivery Watch only because a restart
- * would do harm. The pods have the new files, but we do not know whether the app rereads them.
- */
-function withDeliveryNote(summary: Summary, { situation, input }: StatusFacts): Summary {
-  const { deliveries = [] } = input;
-  const mayBeUnread = deliveries.some(
-    ({ delivery, reason }) => delivery === 'Watch' && reason in HARMS,
-  );
-  if (summary.phase !== 'Healthy' || summary.findings.length > 0 || !mayBeUnread) return summary;
-  const isUnseen = ({ running }: TargetPod) =>
-    running?.proof === 'Delivered' && running.readAt === undefined;
-  if (!situation.pods.some(isUnseen)) return summary;
-
-  const text = 'the files are delivered, but the app may read them only at its next start';
-  return withFinding(summary, { reason: 'Delivered', text });
-}
-
 /** The conditions that tools such as Flux read, through the library kstatus. */
-function conditionsOfPhase({ phase, findings, reason, message }: Summary): readonly Condition[] {
+function conditionsOfPhase(
+  { phase, findings, reason, message }: Summary,
+  { hasAskedForReloads = false }: StatusInput,
+): readonly Condition[] {
   const statusIf = (isTrue: boolean) =>
     ({ status: isTrue ? 'True' : 'False', reason, message: isTrue ? message : '' }) as const;
-  // Findings are what check-phase.ts saw in the pods. They pause a policy only if we cannot
-  // know or change what the pods run.
-  const isInDoubt = phase === 'Paused' && findings.length > 0;
+  // Without us, no tool waits for a restart. So they do only if the user has asked for reloads.
+  const needsRestart = reason === 'RestartNeeded';
+  const isReady = phase === 'Healthy' || (needsRestart && !hasAskedForReloads);
+  // Other findings pause a policy only if we cannot know or change what the pods run.
+  const isInDoubt = phase === 'Paused' && findings.length > 0 && !needsRestart;
   const notReady = isInDoubt ? 'Unknown' : 'False';
   return [
-    { type: 'Ready', status: phase === 'Healthy' ? 'True' : notReady, reason, message },
-    { type: 'Reconciling', ...statusIf(phase === 'Progressing' || phase === 'Paused') },
+    { type: 'Ready', status: isReady ? 'True' : notReady, reason, message },
+    { type: 'Reconciling', ...statusIf(!isReady && phase !== 'Degraded') },
     { type: 'Stalled', ...statusIf(phase === 'Degraded') },
   ];
 }

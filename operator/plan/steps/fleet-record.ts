@@ -1,5 +1,6 @@
 /** Derives what a policy tells its fleet, from the state after the plan's step. */
 
+import { sourceOfFile } from '../../../lib/model/file-names.ts';
 import {
   type ChangeState,
   type FleetRecord,
@@ -12,6 +13,7 @@ import {
 } from '../../../lib/model/fleet.ts';
 import { findFleetRule, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Millis, Reason, Revision } from '../../../lib/model/situation.ts';
+import type { VerdictCode } from '../../../lib/model/verdicts.ts';
 import {
   awaitsApproval,
   isCounted,
@@ -20,7 +22,14 @@ import {
   replacesPodsFor,
   stopsDeadline,
 } from '../holds/index.ts';
-import { isEditUnread, isNextStart } from '../pods/index.ts';
+import {
+  isEditUnread,
+  isNextStart,
+  judgeUnread,
+  listUnreadFiles,
+  startedPods,
+  unreportedPods,
+} from '../pods/index.ts';
 import { isScaledToZero, isTriedOnFirstPods } from '../releases/index.ts';
 import { areAllUnmanaged, causeOf, hasCandidate, isGoingBack, type View } from '../state/index.ts';
 
@@ -37,13 +46,16 @@ export function recordForFleet(view: View, reasons: readonly Reason[]): FleetRec
   const replacesSince = findReplacesSince(view, fleet);
   const isExtra = replacesSince === record.replacesSince ? record.isExtra : !fleet.hasRoom;
   const { isExtra: _, ...kept } = record;
+  const needsRestart =
+    view.rollout.kind === 'Idle' &&
+    record.changes.some((it) => findUnreadVerdicts(view, it).includes('Unread'));
   return {
     ...kept,
     changes: dropOldChanges(record.changes.flatMap((it) => followChange(view, fleet, it) ?? [])),
     replacesSince,
     ...(replacesSince !== null && isExtra && { isExtra }),
     waits: rule === undefined ? null : { rule, since, needsRoom },
-    isHeld: ['Paused', 'Degraded'].includes(phaseOf(reasons)),
+    isHeld: ['Paused', 'Degraded'].includes(phaseOf(reasons)) || needsRestart,
     canProve: canProve(view),
     skippedStage: findSkippedStage(view, fleet),
   };
@@ -107,11 +119,27 @@ function findStableState(view: View, fleet: FleetSituation, change: SharedChange
   // The change stays for its new image, although it has failed: see releases/new-images.ts.
   const hasSucceeded = rollout.kind === 'Idle' && rollout.outcome === 'Succeeded';
   if (change.state === 'Failed' && !hasSucceeded) return 'Failed';
+  if (findUnreadVerdicts(view, change).length > 0) return change.state;
   const hasReachedPods = situation.progress?.waves.some((wave) => wave.pods > 0) === true;
   const wasUnread = () =>
     isEditUnread({ ...view, candidate: view.stable, stable: situation.progress?.stable ?? null });
   const isJustProved = isRollingOut(change) && hasReachedPods && pods.length > 0 && !wasUnread();
   return change.state === 'Done' || isJustProved ? 'Done' : 'Unproved';
+}
+
+/**
+ * An app that has not read a change has not tried it. If its user has asked for reloads, the change
+ * stays under way until the pods run it, and later stages wait. With the label alone they go on.
+ */
+function findUnreadVerdicts(view: View, change: SharedChange): readonly VerdictCode[] {
+  const { situation, fleet, stable } = view;
+  const isStable = fleet !== undefined && hasChange(fleet, stable, change);
+  if (situation.isGenerated || !isRollingOut(change) || !isStable) return [];
+  // A new leader believes its predecessor until the sidecars have reported.
+  if (unreportedPods(situation).length > 0) return [fleet.record.isHeld ? 'Unread' : 'Loading'];
+  return startedPods(situation.pods)
+    .filter((pod) => listUnreadFiles(pod).some(({ file }) => sourceOfFile(file) === change.source))
+    .flatMap((pod) => judgeUnread(pod, situation)?.code ?? []);
 }
 
 /** The source has been reverted, or a later change of it has succeeded. */

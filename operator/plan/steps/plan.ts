@@ -14,6 +14,7 @@ import {
   planBaseline,
   planMeasurement,
   reconsiderFailure,
+  recordEvidence,
   recordSignals,
   renewalRetryAt,
 } from '../judge/index.ts';
@@ -94,8 +95,8 @@ export function plan(situation: Situation): Plan {
   const answered = { ...advanced, lastAnswer: answer ?? advanced.lastAnswer };
   // The step may have been an abort, which allows the old image again. So the marks are renewed.
   const marked = markOldImagesGone(situation, answered);
-  const tracked = trackBacklog(before, markWithdrawn(before, recordSignals(before, marked)));
-  const state = recordStarts(situation, tracked);
+  const noted = recordEvidence(before, recordSignals(before, marked));
+  const state = recordStarts(situation, trackBacklog(before, markWithdrawn(before, noted)));
   const view = withState(before, state);
 
   const assignments = assignRevisions(view);

@@ -8,6 +8,8 @@ type Exec = {
   readonly container: string;
   /** The policy's `handle.timeout`. */
   readonly timeoutMs: number;
+  /** The command is only `kill`. */
+  readonly readsNoFiles?: true;
 };
 
 const NAMES = { field: 'handle.exec', noun: 'command' };
@@ -16,11 +18,12 @@ export const exec = handleRunner({
   isIdempotent: true,
   isBlindToStart: true,
   confirmsEarly: true,
-  mayReadFiles: true,
+  mayReadFiles: (handle: Exec) => !handle.readsNoFiles,
   recheckMs: 60_000,
   read: (fields): Exec => ({
     container: string(fields['container'], 'container', 253),
     timeoutMs: integer(fields['timeoutMs'], 'timeoutMs', 1, 24 * 3600 * 1000),
+    ...(fields['readsNoFiles'] === true && { readsNoFiles: true }),
   }),
   name: () => 'the command',
   findFault: (handle, _containerId, context) => findLoopFault({ ...handle, ...NAMES }, context),

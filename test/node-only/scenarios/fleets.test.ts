@@ -716,3 +716,36 @@ test('a queued policy names the one thing that it waits for, and writes only whe
   await expect(120, 'good 2', 3, 3, 3);
   assert.deepEqual([...waits], ['AwaitingStage', 'AwaitingFleetTurn']);
 });
+
+for (const [isGenerated, inNextStage, when] of [
+  [false, 0, 'waits while the pods of a written policy have not read the change'],
+  [true, 3, 'goes on with the label alone, although pods have not read the change'],
+] as const)
+  test(`the next stage ${when}`, async () => {
+    const shops = new ManyNamespaces();
+    const [a, b] = [shops.add('1', QUICK), shops.add('2', QUICK)];
+    Object.assign(a, { hasRestartOn: true, onlyReloads: true, isGenerated });
+    let files = [{ file: 'configmaps/web/app.conf', state: 'Unread' } as const];
+    const observe = a.situation.bind(a);
+    a.situation = () => {
+      const situation = observe();
+      const pods = situation.pods.map(({ running, ...pod }) => {
+        const hasReloaded = running !== null && running.proof !== 'Booted';
+        return {
+          ...pod,
+          running: hasReloaded ? { ...running, reads: { files, startOnly: [] } } : running,
+        };
+      });
+      return { ...situation, pods };
+    };
+    await shops.runs(10);
+    shops.edit('good 2');
+    await shops.runs(900);
+    assert.deepEqual(shops.count('good 2'), [3, inNextStage]);
+    if (!isGenerated) assertSays(b, 'StageHeld');
+
+    files = [];
+    a.reconciledInputs = null;
+    await shops.runs(120);
+    assert.deepEqual(shops.count('good 2'), [3, 3]);
+  });

@@ -162,6 +162,7 @@ function toStatus(progress: Progress): ReloadPolicyStatus {
       phase: progress.phase,
       message: '',
       findings: [],
+      verdicts: [],
       conditions: [],
       failing: [],
       protectedCount: 0,

@@ -36,7 +36,12 @@ export function gatesOf(context: Context, self: () => Operator): Gates {
     clock: { now: context.wall, after: context.time.after, every: context.time.after },
     log: logOf(context, self),
   });
-  return { ...measuring, keepBaseline: async () => undefined, warnOfServers: () => [] };
+  return {
+    ...measuring,
+    keepBaseline: async () => undefined,
+    warnOfServers: () => [],
+    findLogLine: () => 'Missing',
+  };
 }
 
 /**

@@ -107,6 +107,7 @@ export function contextOf(
       keep: gates.keep,
       keepBaseline: gates.keepBaseline,
       warnOfServers: gates.warnOfServers,
+      findLogLine: gates.findLogLine,
       measured: (uid) => {
         const measured = gates.measured(uid);
         self().observed = { ...self().observed, measured };

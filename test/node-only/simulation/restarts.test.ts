@@ -626,6 +626,7 @@ function findFalseStatus(
     vitals: serving.filter(isTargetPod),
     departing: serving.filter((pod) => !isTargetPod(pod)),
     unguarded: new Set(serving.flatMap(({ uid, slot }) => (slot === undefined ? uid : []))),
+    namespace: 'shop',
     pinCommand: '',
     whyLeftOut: () => null,
     jobs: 0,

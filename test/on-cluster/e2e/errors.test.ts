@@ -172,7 +172,9 @@ suite('signals and baselines', { concurrency: true }, () => {
         ['Succeeded', 'HigherLatency'],
       );
       assert.match(status?.message ?? '', /wave 1 passed with higher latency/);
-      const { stdout, stderr } = await plugin(['wait', 'web', '-n', testApp.namespace]);
+      const waited = await plugin(['wait', 'web', '-n', testApp.namespace]);
+      const { stdout, stderr } = waited;
+      assert.equal(waited.status, 7);
       assert.match(stdout, /^web is up to date: .*higher latency/);
       assert.match(stderr, /250 to 500 ms/);
       assert.match(stderr, /web: wave 1 passed with higher latency/);

@@ -35,6 +35,7 @@ import { stays } from '../../support/stays.ts';
 import { storiesOf, story } from '../../support/story.ts';
 import { makeAnew, type TestApp } from '../../support/test-app.ts';
 import { until } from '../../support/until.ts';
+import { policyAfter, VERDICT_CASES } from '../../support/verdict-cases.ts';
 
 const WAVES = '[{ upTo: 1, bake: 1s }, { upTo: 100%, bake: 0s, approval: Required }]';
 
@@ -68,6 +69,13 @@ withoutPods('a policy whose spec has not been reconciled yet is in progress', as
     /^the operator has not looked at it yet$/,
   );
 });
+
+for (const [code, state, , argoCd, given] of VERDICT_CASES)
+  test(`with the verdict ${code}, a policy that is ${state} is ${argoCd} for Argo CD`, async () => {
+    const policy = policyAfter(given);
+    const kstatus = argoCd === 'Healthy' ? 'Current' : 'InProgress';
+    assert.deepEqual(await seen(policy), { argoCd, kstatus, message: policy.status?.message });
+  });
 
 withOnePod('a stable policy is healthy for Argo CD, kstatus and kubectl wait', async (testApp) => {
   const policy = await policyOf(testApp);

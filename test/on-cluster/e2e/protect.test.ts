@@ -414,7 +414,7 @@ story('an edit restarts no workload that a restart would harm', async (stage) =>
   assert.deepEqual(uids(), before);
   for (const { kind, metadata } of fragile) {
     const status = shop.status(`${kind.toLowerCase()}-${metadata.name}`);
-    assert.deepEqual([status.phase, status.reasons?.[0]?.reason], ['Healthy', 'AwaitingNextStart']);
+    assert.deepEqual([status.phase, status.reasons?.[0]?.reason], ['Paused', 'RestartNeeded']);
   }
 });
 
@@ -449,7 +449,7 @@ story(
     await shop.apply(configOf('web', '3'));
     await shop.wait(
       'the edit waits',
-      () => shop.status('statefulset-web').reasons?.[0]?.reason === 'AwaitingNextStart',
+      () => shop.status('statefulset-web').reasons?.[0]?.reason === 'RestartNeeded',
     );
     assert.equal(shop.seen.size, 4, 'no pod was replaced for the edit');
     await shop.run('annotate', 'statefulset/web', 'fleetreload.dev/delivery=Restart');

@@ -23,7 +23,7 @@ const SECRET = {
 };
 
 story(
-  'a typo that the check refuses never reaches the app, and kill confirms nothing',
+  'a typo that the check refuses never reaches the app, and a checked file that it reads is green (I32)',
   async (stage) => {
     const app = await createApp(stage, {
       container: { command: ['sh', '-c', ON_SIGHUP] },
@@ -41,11 +41,33 @@ story(
 
     await app.edit('v2');
     const told = await app.reload('wait');
-    assert.equal(told.status, 3, told.stderr);
+    assert.equal(told.status, 0, told.stderr);
     await app.answers('one v2');
-    assert.deepEqual([await app.runs(pod), app.status('web').pods?.confirmed], [['v2'], 0]);
+    // The exit code of kill has confirmed nothing.
+    const { pods, verdicts } = app.status('web');
+    assert.deepEqual([await app.runs(pod), pods?.confirmed], [['v2'], 0]);
+    assert.equal(verdicts?.[0]?.reason, 'ReadAndValid');
   },
 );
+
+story('a line in the log confirms a reload, and an earlier one does not (I32)', async (stage) => {
+  const logging = `trap 'load; grep -q typo /www/version || echo settings reloaded' HUP`;
+  const app = await createApp(stage, {
+    container: { command: ['sh', '-c', ON_SIGHUP.replace(/^trap .*/m, logging)] },
+    handle: { exec: sh('kill -HUP 1'), verify: { log: '^settings reloaded$' }, timeout: '15s' },
+  });
+  await app.answers('one v1');
+  await app.isProtected();
+
+  await app.edit('v2');
+  const good = await app.reload('wait');
+  assert.equal(good.status, 0, good.stderr);
+
+  await app.edit('typo');
+  const silent = await app.reload('wait');
+  assert.equal(silent.status, 3, silent.stderr);
+  assert.match(silent.stderr, /1 of 1 pods have not logged the line of verify\.log/);
+});
 
 story(
   'a pod that is older than the check refuses edits, and its successor checks before a signal',

@@ -51,17 +51,19 @@ const wait = ({ namespace }: TestApp) => plugin(['wait', 'web', '-n', namespace]
 const listReads = ({ status }: TestApp) =>
   status().reads?.changed.map(({ key, read, unread }) => `${key} ${read} ${unread}`);
 
-story('a file that the app has read only at its start is not confirmed (I30)', async (app) => {
+story('a file that the app has read only at its start is not confirmed (I30, I32)', async (app) => {
   await app.rollOut('v2 v1');
   assert.equal((await wait(app)).status, 0);
   assert.deepEqual(listReads(app), ['404.html 0 0', 'default.conf 1 0']);
 
   assert.equal((await app.rollOut('v2 v2')).status?.outcome, 'Succeeded');
   const unread = await wait(app);
-  assert.equal(unread.status, 3);
-  assert.match(unread.stderr, /has not read the new page\.template.*restartOn/);
+  assert.equal(unread.status, 8);
+  assert.match(unread.stderr, /have not read the new page\.template.*restartOn/);
+  await app.until('a restart is needed', ({ phase }) => phase === 'Paused');
   const { pods, message } = app.status();
-  assert.deepEqual([pods?.applied, pods?.confirmed], [1, 0]);
+  assert.deepEqual([pods?.applied, pods?.confirmed, pods?.upToDate], [1, 0, 0]);
+  assert.match(message ?? '', /kubectl rollout restart deployment\/web/);
   assert.match(message ?? '', /1 of 1 pods have not read the new page\.template/);
 
   await app.rollOut('v2 v1');

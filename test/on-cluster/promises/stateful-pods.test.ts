@@ -40,8 +40,8 @@ story(
 
     await shop.apply(configOf('env', '2'));
     const { status, stdout } = await wait();
-    assert.equal(status, 3, stdout);
-    assert.match(stdout, /have not loaded the last edit of ConfigMap env/);
+    assert.equal(status, 8, stdout);
+    assert.match(stdout, /started before the last edit of ConfigMap env/);
     await shop.apply(configOf('env', '1'));
     assert.equal((await wait()).status, 0);
   },

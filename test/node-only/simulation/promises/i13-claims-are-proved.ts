@@ -75,6 +75,8 @@ export function claimsAreProved({
     ).length;
     const claim = 'status claims no more than acks prove (I13)';
     check(claim, pods.applied <= reporting, () => `${pods.applied} applied, ${reporting} said so`);
+    const { upToDate = 0 } = pods;
+    check(claim, upToDate <= reporting, () => `${upToDate} up to date, ${reporting} said so`);
     const proved = observed.pods.filter((pod) => {
       const hasReported = (proof: string) => reportedContent.has(`${pod.uid} ${content} ${proof}`);
       const hasStartedWithIt = hasReported('Booted') || hasReported('Adopted');

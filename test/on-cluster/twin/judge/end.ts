@@ -152,8 +152,8 @@ function isOperatorAtRest(view: View, git: Commit): boolean {
   if (policy?.reason === 'PodsMayBeOlder') return hasUnmanagedPod(view);
   // Only a person may restart a pod that has missed its sidecar, and the status asks for that.
   if (policy?.reason === 'Unmanaged' && git.policy === 'sidecar') return hasUnmanagedPod(view);
-  // A documented limit: the pod was pinned before its workload began to read live.
-  if (policy?.reason === 'PinLeftOver')
+  // Only a person may restart such a workload, and the status asks for that.
+  if (policy?.reason === 'RestartNeeded')
     return mustKeepItsPods(git) && pods.some((it) => it.isManaged);
   return policy === null || policy.phase === 'Healthy';
 }

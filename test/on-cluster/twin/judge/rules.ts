@@ -29,7 +29,13 @@ type Rule = Fault & {
 };
 
 /** These reasons say that the app may not have read the edit. */
-const DISCLAIMERS = ['ReadsLive', 'SidecarMissing', 'AwaitingNextStart', 'Delivered', 'Unread'];
+const DISCLAIMERS = [
+  'ReadsLive',
+  'SidecarMissing',
+  'AwaitingNextStart',
+  'Unconfirmed',
+  'RestartNeeded',
+];
 
 export const RULES: readonly Rule[] = [
   {

@@ -1,0 +1,83 @@
+/**
+ * Remembers what is known of the last edits, for the pods' verdicts. The policy cannot tell that
+ * later: a `check` that is added after an edit has not checked it.
+ */
+
+import { type EditEvidence, findEvidence } from '../../../lib/model/progress.ts';
+import type { Revision } from '../../../lib/model/situation.ts';
+import { unreportedPods } from '../pods/index.ts';
+import { isActive, isGoingBack, type State, type View } from '../state/index.ts';
+import { judgeGates } from './measured-gates.ts';
+import { findEndedBake, hasJudgedRequests } from './seen-signals.ts';
+
+/** A revert to one of so many edits finds its record. */
+const MAX_RECORDS = 6;
+
+export function recordEvidence(before: View, after: State): State {
+  return noteLogLines(before, noteNewEdit(before, noteBake(before, after)));
+}
+
+function noteNewEdit(before: View, after: State): State {
+  const { rollout, stable } = after;
+  const revision = isActive(rollout) ? rollout.candidate.revision : stable?.revision;
+  // The first stable revision is no edit.
+  const isNew =
+    before.stable !== null && revision !== before.stable && revision !== before.candidate;
+  if (revision === undefined || !isNew) return after;
+  const { hasComplaint: _, ...known } = findEvidence(after, revision) ?? { revision };
+  const isChecked = isActive(rollout) && !isGoingBack(rollout) && willBeChecked(before, revision);
+  return withRecord(after, { ...known, ...(isChecked && { isChecked }) });
+}
+
+/** Preflight checks an edit only before its first rollout. */
+function willBeChecked({ policy, state }: View, revision: Revision): boolean {
+  if (policy.checkGate !== undefined) return true;
+  const wasTried = [...state.quarantined, ...state.earlier].some((it) => it.revision === revision);
+  return policy.hasPreflightCommand === true && !wasTried;
+}
+
+function noteBake(before: View, after: State): State {
+  const bake = findEndedBake(before, after);
+  const known = findEvidence(after, before.candidate);
+  if (bake === null || known === undefined) return after;
+  const isJudged = bake.hasPassed && hasJudgedRequests(bake.view);
+  const hasComplaint = hasRejected(bake.view);
+  if (!isJudged && !hasComplaint) return after;
+  return withRecord(after, {
+    ...known,
+    ...(isJudged && { isJudged }),
+    ...(hasComplaint && { hasComplaint }),
+  });
+}
+
+/** A dry run and a promotion let such an edit go on. */
+function hasRejected(view: View): boolean {
+  const refusalGates = view.policy.gates.filter((it) => it.kind === 'answers' && it.isRejection);
+  return judgeGates(view).some(
+    ({ gate, kind, isRejection }) =>
+      isRejection || (kind === 'fail' && refusalGates.some(({ name }) => name === gate)),
+  );
+}
+
+/** The kubelet rotates logs, so a later leader may not find the lines again. */
+function noteLogLines({ situation, policy, now }: View, after: State): State {
+  const revision = after.stable?.revision;
+  if (!policy.verifiesLog || revision === undefined || after.rollout.kind !== 'Idle') return after;
+  const searched = situation.pods.flatMap(({ running }) =>
+    running?.revision === revision && running.logLine !== undefined ? running : [],
+  );
+  const known = findEvidence(after, revision) ?? { revision };
+  const hasNews = searched.some(({ at }) => at > (known.loggedUntil ?? 0));
+  const isComplete =
+    searched.every(({ logLine }) => logLine === 'Found') && unreportedPods(situation).length === 0;
+  return hasNews && isComplete ? withRecord(after, { ...known, loggedUntil: now }) : after;
+}
+
+/** The record of stable stays, however many edits fail after it. */
+function withRecord(state: State, record: EditEvidence): State {
+  const all = [...state.evidence.filter(({ revision }) => revision !== record.revision), record];
+  const evidence = all.filter(
+    ({ revision }, i) => i >= all.length - MAX_RECORDS || revision === state.stable?.revision,
+  );
+  return { ...state, evidence };
+}

@@ -1,0 +1,141 @@
+/**
+ * Says whether a pod runs the edit, lacks it, or is unknown. lib/model/verdicts.ts lists the answers.
+ *
+ * | The pod  | if                                                                                |
+ * | -------- | --------------------------------------------------------------------------------- |
+ * | lacks it | it has another revision, an unread file, an old variable or a leftover pin        |
+ * | runs it  | it started on the edit                                                            |
+ * | runs it  | each changed file is covered by a confirmation, or was read and is known as valid |
+ * | unknown  | anything else                                                                     |
+ */
+
+import { parseFileName, sourceOfFile } from '../../../lib/model/file-names.ts';
+import { loadEndsAt } from '../../../lib/model/load-time.ts';
+import type { AppReads } from '../../../lib/model/pod.ts';
+import type { Millis, Pin, Revision, Running, TargetPod } from '../../../lib/model/situation.ts';
+import { VERDICTS, type VerdictCode } from '../../../lib/model/verdicts.ts';
+import { listUnreadFiles } from './reloading.ts';
+import { hasUnknownFiles, isCutOff, isUnreported } from './sidecar-reports.ts';
+import type { Clock } from './state.ts';
+
+/** What is known of the edit, and of the sources that pods read live. */
+export type Edit = {
+  /** The candidate, or stable between rollouts. Null if the policy only observes. */
+  readonly revision: Revision | null;
+  /** `check` or `preflight.command` has passed the files, or a pod has started on them. */
+  readonly isValid: boolean;
+  /** The app has logged that it rejects the files, and the edit went on regardless. */
+  readonly hasComplaint: boolean;
+  /** The sources whose reload a profile judges, such as `ConfigMap/web`. */
+  readonly profiled: readonly string[];
+  readonly hasLeftoverPin: (pod: TargetPod) => boolean;
+  /** A Live source that the pod read at its start, and that has changed since. */
+  readonly findOldVariable: (pod: TargetPod) => string | undefined;
+  /** A mounted Live source whose edit is the newest change, and came after the pod's start. */
+  readonly findLiveEdit: (pod: TargetPod) => string | undefined;
+};
+
+export type PodVerdict = {
+  readonly code: VerdictCode;
+  readonly keys?: readonly string[];
+  readonly source?: string;
+  /** When the verdict changes without an event. */
+  readonly changesAt?: Millis;
+};
+
+/** Null for a pod that cannot serve: its app has yet to start, or its node is lost. */
+export function judgePod(pod: TargetPod, edit: Edit, clock: Clock): PodVerdict | null {
+  if (pod.phase === 'booting' || pod.isLost) return null;
+  const own = judgeRevision(pod, edit, clock);
+  if (own.code === 'Unread') return own;
+  const oldVariable = edit.findOldVariable(pod);
+  if (oldVariable !== undefined) return { code: 'OldVariable', source: oldVariable };
+  if (edit.hasLeftoverPin(pod)) return { code: 'LeftoverPin' };
+  const liveEdit = VERDICTS[own.code].state === 'Lacks' ? undefined : edit.findLiveEdit(pod);
+  return liveEdit === undefined ? own : { code: 'LiveEdit', source: liveEdit };
+}
+
+/** Judges the sources that the policy follows. */
+function judgeRevision(pod: TargetPod, edit: Edit, clock: Clock): PodVerdict {
+  const { managed, pin, running, asked } = pod;
+  if (!managed) return { code: 'Unmanaged' };
+  if (isUnreported(clock, pod)) return { code: 'AwaitingReport' };
+  if (hasUnknownFiles(pod) || isCutOff(clock, pod)) return { code: 'NoReport' };
+  if (pin !== undefined) return { code: judgePin(pin, edit) };
+  if (running === null) return { code: 'NoReport' };
+  if (asked !== null || running.revision !== edit.revision) return { code: 'OtherRevision' };
+  return judgeUnread(pod, clock) ?? judgeReload(running, edit, clock);
+}
+
+/** A pod without a sidecar has the content that it was created with. */
+function judgePin({ on, blocked, mayBeOlder }: Pin, { revision }: Edit): VerdictCode {
+  const hasOtherRevision = revision !== null && on !== null && !on.includes(revision);
+  if (hasOtherRevision) return blocked === null ? 'OtherRevision' : 'NextStart';
+  return mayBeOlder ? 'MayBeOlder' : 'Started';
+}
+
+/** No confirmation outweighs an unread file. A file whose value `verify` has seen is not unread. */
+export function judgeUnread(pod: TargetPod, { policy, now }: Clock): PodVerdict | null {
+  const { running } = pod;
+  const unread = listUnreadFiles(pod);
+  if (running === null || unread.length === 0) return null;
+  const keys = listKeys(unread);
+  const wasSkippedBefore = unread.some(
+    ({ file, isEarlier }) => isEarlier || running.reads?.startOnly.includes(file),
+  );
+  // After a refusal, the sidecar has swapped the old files back.
+  const changesAt = loadEndsAt(Math.max(running.at, pod.refused?.at ?? 0), policy);
+  const mayStillRead = !wasSkippedBefore && now < changesAt;
+  return mayStillRead ? { code: 'Loading', keys, changesAt } : { code: 'Unread', keys };
+}
+
+function judgeReload(running: Running, edit: Edit, clock: Clock): PodVerdict {
+  const { proof, reads, logLine } = running;
+  const changed = reads?.files.filter(({ isEarlier }) => !isEarlier) ?? [];
+  // A sidecar that was cut off may have passed on the files that it later adopts.
+  const hadFilesAtStart = proof === 'Booted' || (proof === 'Adopted' && changed.length === 0);
+  if (hadFilesAtStart || running.hasRestarted) return { code: 'Started' };
+
+  const isConfirmed = proof === 'Confirmed' || logLine === 'Found';
+  const isCovered = createCoverage(isConfirmed, running, edit, clock);
+  const uncovered = changed.filter(({ file }) => !isCovered(sourceOfFile(file)));
+  // An edit that only removes keys changes no file.
+  const hasAnyConfirmation = isConfirmed || (edit.profiled.length > 0 && !edit.hasComplaint);
+  if (uncovered.length === 0 && hasAnyConfirmation) return { code: 'Confirmed' };
+
+  const notSeen = uncovered.filter(({ state }) => state !== 'Read');
+  const isRead = changed.length > 0 && notSeen.length === 0;
+  if (isRead && !reads?.isShared && edit.isValid && !edit.hasComplaint)
+    return { code: 'ReadAndValid' };
+
+  // The pod is unknown. The code names the missing evidence.
+  if (logLine === 'Awaited') return { code: 'AwaitingLogLine' };
+  if (edit.hasComplaint) return { code: 'Complained' };
+  if (logLine === 'Unreadable') return { code: 'LogUnreadable' };
+  if (logLine === 'Missing') return { code: 'NoLogLine' };
+  if (!isRead) return { code: 'NotSeenRead', keys: listKeys(notSeen) };
+  return { code: reads?.isShared ? 'SharedMount' : 'Unchecked' };
+}
+
+/**
+ * Returns whether a confirmation covers a source. New workers or a command cover all sources. One
+ * value or a log line covers only those that the app is known to have loaded: "settings reloaded"
+ * says nothing of a password that nobody has read.
+ */
+function createCoverage(
+  isConfirmed: boolean,
+  { proof, reads }: Running,
+  { profiled, hasComplaint }: Edit,
+  { policy: { verifiedSource } }: Clock,
+): (source: string) => boolean {
+  if (!isConfirmed) return (source) => !hasComplaint && profiled.includes(source);
+  if (proof === 'Confirmed' && verifiedSource === undefined) return () => true;
+  const read = reads?.files.filter(({ state }) => state === 'Read') ?? [];
+  const loaded = [verifiedSource ?? [], read.map(({ file }) => sourceOfFile(file))].flat();
+  // The sidecar sees no reads without inotify, or while a command runs.
+  return (source) => loaded.length === 0 || loaded.includes(source);
+}
+
+function listKeys(files: AppReads['files']): readonly string[] {
+  return files.map(({ file }) => parseFileName(file).key);
+}

@@ -1,0 +1,51 @@
+/**
+ * Checks a Healthy phase against the verdicts of the pods. The most serious effect wins:
+ *
+ * | Some pods                                  | Phase       | Reason          |
+ * | ------------------------------------------ | ----------- | --------------- |
+ * | lack the edit until they restart           | Paused      | `RestartNeeded` |
+ * | lack it, and their user chose `NextStart`  | Healthy     | as proposed     |
+ * | may still load the edit                    | Progressing | `Loading`       |
+ * | are not known to run it                    | Healthy     | `Unconfirmed`   |
+ */
+
+import { isNextStartAsked } from '../../../lib/model/delivery.ts';
+import { countPodsIn, traitsOfVerdict, type VerdictEffect } from '../../../lib/model/verdicts.ts';
+import { type StatusFacts, type Summary, whyInactive, withFinding } from './check-phase.ts';
+
+export function checkVerdicts(summary: Summary, facts: StatusFacts): Summary {
+  const { verdicts, progress, situation } = facts;
+  if (summary.phase !== 'Healthy' || whyInactive(progress).length > 0) return summary;
+  const withEffect = (wanted: VerdictEffect) =>
+    verdicts.filter((it) => traitsOfVerdict(it).effect === wanted);
+  const say = (effect: VerdictEffect) =>
+    withEffect(effect)
+      .map(({ message }) => message)
+      .join('; ');
+
+  const lacking = withEffect('RestartNeeded');
+  const isChosen = lacking.every(({ reason }) => isAsked(reason, facts));
+  if (!isChosen) {
+    const finding = { reason: 'RestartNeeded', text: say('RestartNeeded') } as const;
+    return { ...withFinding(summary, finding), phase: 'Paused' };
+  }
+  if (withEffect('Loading').length > 0) {
+    const finding = { reason: 'Loading', text: say('Loading') } as const;
+    return { ...withFinding(summary, finding), phase: 'Progressing' };
+  }
+  // The planner's own reason says that an edit waits for the next pod.
+  if (lacking.some(({ reason }) => reason === 'NextStart')) return summary;
+  if (lacking.length > 0)
+    return withFinding(summary, { reason: 'StartedBeforeEdit', text: say('RestartNeeded') });
+
+  // A gap says more than that its pods are unknown.
+  const unknown = countPodsIn(withEffect('Unconfirmed'), 'Unknown');
+  if (unknown === 0 || summary.findings.length > 0) return summary;
+  const text = `${unknown} of ${situation.pods.length} pods are not known to run the edit`;
+  return withFinding(summary, { reason: 'Unconfirmed', text });
+}
+
+/** With `NextStart`, a source is read live if another source rolls out at once. */
+function isAsked(code: string, { input: { deliveries = [] } }: StatusFacts): boolean {
+  return (code === 'NextStart' || code === 'OldVariable') && deliveries.some(isNextStartAsked);
+}

@@ -1,0 +1,84 @@
+/** Gives each pod its verdict, and groups the pods for `status.verdicts`. */
+
+import { VERDICT_NAMES_MAX } from '../../../crds/reload-policy-status.ts';
+import { sayKeys } from '../../../lib/model/file-names.ts';
+import { findEvidence, hasStartedOn } from '../../../lib/model/progress.ts';
+import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
+import { VERDICTS, type VerdictCode, type VerdictGroup } from '../../../lib/model/verdicts.ts';
+import { earliest } from '../../../lib/model/words.ts';
+import { byName, type Edit, judgePod, type PodVerdict, reportsDeadline } from '../pods/index.ts';
+import type { StatusFacts } from './check-phase.ts';
+import { findLiveEdit, findOldVariable } from './live-source-edits.ts';
+import { createLeftoverTest } from './protection-gaps.ts';
+import { adviseOnVerdict } from './verdict-advice.ts';
+
+type Facts = Omit<StatusFacts, 'verdicts'>;
+type Judged = { readonly pod: TargetPod; readonly verdict: PodVerdict };
+
+export function listVerdicts(facts: Facts): {
+  readonly verdicts: readonly VerdictGroup[];
+  readonly changesAt: Millis | null;
+} {
+  const { situation, input } = facts;
+  const edit = describeEdit(facts);
+  const byCode = new Map<VerdictCode, Judged[]>();
+  for (const pod of situation.pods) {
+    const verdict = judgePod(pod, edit, situation);
+    if (verdict === null) continue;
+    const group = byCode.get(verdict.code);
+    if (group === undefined) byCode.set(verdict.code, [{ pod, verdict }]);
+    else group.push({ pod, verdict });
+  }
+  // A new leader believes its predecessor until the sidecars have reported.
+  if (byCode.has('AwaitingReport') && input.lastVerdicts !== undefined)
+    return { verdicts: input.lastVerdicts, changesAt: reportsDeadline(situation) };
+
+  const verdicts = (Object.keys(VERDICTS) as readonly VerdictCode[]).flatMap((code) => {
+    const group = byCode.get(code);
+    return group === undefined ? [] : describeGroup(code, group, facts);
+  });
+  const loading = byCode.get('Loading')?.map(({ verdict }) => verdict.changesAt ?? null) ?? [];
+  const reportsAt = byCode.has('AwaitingReport') ? reportsDeadline(situation) : null;
+  return { verdicts, changesAt: earliest([...loading, reportsAt]) };
+}
+
+function describeEdit({ situation, progress, input }: Facts): Edit {
+  const revision = situation.isObserving ? null : (progress.candidate ?? progress.stable);
+  const evidence = findEvidence(progress, revision);
+  const vitals = new Map(
+    input.startupSources?.length ? input.vitals.map((it) => [it.uid, it]) : [],
+  );
+  const askVitals = (find: typeof findLiveEdit) => (pod: TargetPod) => {
+    const own = vitals.get(pod.uid);
+    return own && find(own, input);
+  };
+  return {
+    revision,
+    isValid: evidence?.isChecked === true || hasStartedOn(progress, revision),
+    hasComplaint: evidence?.hasComplaint === true,
+    profiled: input.profiled ?? [],
+    hasLeftoverPin: createLeftoverTest(input),
+    findOldVariable: askVitals(findOldVariable),
+    findLiveEdit: askVitals(findLiveEdit),
+  };
+}
+
+function describeGroup(code: VerdictCode, group: readonly Judged[], facts: Facts): VerdictGroup {
+  const { state, say } = VERDICTS[code];
+  const count = `${group.length} of ${facts.situation.pods.length} pods`;
+  const counted = { reason: code, state, pods: group.length };
+  // Most pods of a large rollout have another revision, and their names would only cause writes.
+  if (state === 'Runs' || code === 'OtherRevision')
+    return { ...counted, message: `${count} ${say('')}` };
+
+  const pods = group.map(({ pod }) => pod).toSorted(byName);
+  const keys = group.flatMap(({ verdict }) => verdict.keys ?? []).map((key) => ({ key }));
+  const [source] = group.flatMap(({ verdict }) => verdict.source ?? []).toSorted();
+  const next = adviseOnVerdict(code, { pods, source }, facts);
+  return {
+    ...counted,
+    names: pods.slice(0, VERDICT_NAMES_MAX).map(({ name }) => name),
+    message: `${count} ${say(source?.replace('/', ' ') ?? sayKeys(keys))}`,
+    ...(next !== null && { next }),
+  };
+}

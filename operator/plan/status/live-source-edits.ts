@@ -1,0 +1,39 @@
+/**
+ * Compares the start of a pod with the edits of its Live sources. For example, `db` got a new
+ * password at 10:00, and the container of web-0 has run since 9:00.
+ */
+
+import type { Millis } from '../../../lib/model/situation.ts';
+import { isSince } from '../pods/index.ts';
+import type { StartupValues, StatusInput } from './protection-gaps.ts';
+import type { PodVitals } from './reported-health.ts';
+
+/** The first source that the pod reads only as it starts, and that has changed since. */
+export function findOldVariable(pod: PodVitals, input: StatusInput): string | undefined {
+  return input.startupSources?.find(
+    (it) =>
+      pod.startsOn?.includes(it.source) &&
+      listValuesAtStart(pod, it).some((value) => value?.digest !== it.values.at(-1)?.digest),
+  )?.source;
+}
+
+/** The first mounted source whose last edit is the newest change, and came after the pod's start. */
+export function findLiveEdit(pod: PodVitals, input: StatusInput): string | undefined {
+  const { startupSources = [], editedAt = 0 } = input;
+  return startupSources.find((it) => {
+    const last = it.values.at(-1);
+    const isMounted = pod.refersTo?.includes(it.source) && !pod.startsOn?.includes(it.source);
+    const isNewest = last !== undefined && last.since >= editedAt;
+    return isMounted && isNewest && listValuesAtStart(pod, it).some((value) => value !== last);
+  })?.source;
+}
+
+/** We do not know which container reads the source, so each running one has an entry. */
+function listValuesAtStart({ containers, bornAt }: PodVitals, { values }: StartupValues) {
+  // Times are whole seconds. In the second of an edit, only a pod that came with it is believed.
+  const readValue = (start: Millis) =>
+    values.findLast(({ since }) => start > since || isSince(bornAt, since));
+  return containers
+    .filter(({ endedAt }) => endedAt === null)
+    .flatMap(({ starts }) => starts.slice(-1).map(readValue));
+}

@@ -1,0 +1,85 @@
+/** Says what a person can do about pods that lack the edit, or are not known to run it. */
+
+import { HOW_TO_RELOAD } from '../../../lib/model/delivery.ts';
+import type { TargetPod } from '../../../lib/model/situation.ts';
+import type { VerdictCode } from '../../../lib/model/verdicts.ts';
+import type { StatusFacts } from './check-phase.ts';
+
+type Facts = Omit<StatusFacts, 'verdicts'>;
+/** `pods` are sorted by name. */
+type Affected = { readonly pods: readonly TargetPod[]; readonly source: string | undefined };
+
+const RESTARTABLE_KINDS: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet'];
+
+/** Null if there is nothing to do, or if another message has the advice. */
+export function adviseOnVerdict(
+  code: VerdictCode,
+  affected: Affected,
+  facts: Facts,
+): string | null {
+  const { namespace } = facts.input;
+  const [first] = affected.pods;
+  // The operator would overwrite an edit of a generated policy.
+  const set = facts.situation.isGenerated ? 'write a policy with' : 'set';
+  switch (code) {
+    case 'Unread':
+      return adviseOnFailedStart(affected, facts) ?? adviseOnUnread(affected, facts);
+    case 'OldVariable':
+    case 'LeftoverPin':
+    case 'NextStart':
+      return adviseRestart(affected, facts);
+    case 'LiveEdit':
+      return `to accept that, annotate the workload with fleetreload.dev/delivery=${affected.source}=Live. For waves, choose Restart in place of Live`;
+    case 'NoReport':
+      return `run kubectl reload doctor ${first?.name} -n ${namespace}`;
+    case 'Complained':
+    case 'NoLogLine':
+      return `to see what the app has logged, run kubectl logs ${first?.name} -n ${namespace}`;
+    case 'LogUnreadable':
+      return "check the chart's value podLogs, and that the pattern is not slow to compile";
+    case 'SharedMount':
+    case 'NotSeenRead':
+      return `to confirm reloads, ${set} handle.verify`;
+    case 'Unchecked':
+      return `to confirm reloads, ${set} handle.check, preflight.command or handle.verify. A verify that compares a key confirms only the edits of that key`;
+    case 'Loading':
+    case 'OtherRevision':
+    case 'Unmanaged':
+    case 'MayBeOlder':
+    case 'AwaitingReport':
+    case 'AwaitingLogLine':
+    case 'ReadAndValid':
+    case 'Confirmed':
+    case 'Started':
+      return null;
+  }
+}
+
+/** A pod that has started since is the first to read the edit. A restart would break the others. */
+function adviseOnFailedStart({ pods }: Affected, { health }: Facts): string | null {
+  const unread = new Set(pods.map(({ name }) => name));
+  const failing = [...health.crashingAtStart, ...health.failing].find(
+    ({ name }) => !unread.has(name),
+  );
+  if (failing === undefined) return null;
+  return `fix or revert the edit before you restart more pods, because ${failing.name} fails on it (${failing.message})`;
+}
+
+function adviseOnUnread(affected: Affected, facts: Facts): string {
+  const { isGenerated, harm } = facts.situation;
+  const howToRestart = isGenerated
+    ? 'annotate the workload with fleetreload.dev/delivery=Restart'
+    : 'list the key in handle.restartOn.keys';
+  const setting = harm === undefined ? howToRestart : HOW_TO_RELOAD;
+  return `for later edits, ${setting}. For this one, ${adviseRestart(affected, facts)}`;
+}
+
+/** `rollout restart` replaces no pod of a workload whose pods a person updates one by one. */
+function adviseRestart({ pods: [pod] }: Affected, { situation, input }: Facts): string {
+  const owner = situation.workloads.find(({ name }) => name === pod?.owner);
+  const isRestartable = RESTARTABLE_KINDS.includes(owner?.kind ?? '') && owner?.templates.length;
+  const command = isRestartable
+    ? `rollout restart ${owner.name.toLowerCase().replace(' ', '/')}`
+    : `delete pod ${pod?.name}`;
+  return `when a restart is safe, run kubectl ${command} -n ${input.namespace}`;
+}
