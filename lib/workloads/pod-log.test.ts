@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import type { CallOptions, Query } from '../kube/client.ts';
 import type { PodStatus } from './containers.ts';
-import { readFailedLog } from './pod-log.ts';
+import { findCauseLine, readFailedLog } from './pod-log.ts';
 import { VOLUMES_FOLDER } from './pod-marks.ts';
 import { type RawPod, stripPod } from './pods.ts';
 
@@ -19,6 +19,24 @@ test('the log is that of the init container for which the pod is waiting', async
   const initContainerStatuses = [{ name: 'migrate', state: crashed }, { name: 'later' }];
   const status = { phase: 'Pending', initContainerStatuses, containerStatuses: [{ name: 'app' }] };
   assert.equal((await read(status, ['no table'])).container, 'migrate');
+});
+
+for (const answer of [
+  'unable to retrieve container logs for containerd://4f1c',
+  'failed to try resolving symlinks in path "/var/log/pods/a/0.log": no such file or directory',
+  'failed to open log file "/var/log/pods/a/0.log": no such file or directory',
+])
+  test(`the kubelet's own error is not taken for the app's log: ${answer}`, async () => {
+    const status = { containerStatuses: [{ name: 'app', state: crashed }] };
+    const { lines } = await read(status, [answer]);
+    assert.deepEqual(lines, ['(this log is lost: the kubelet has removed the container)']);
+    assert.equal(findCauseLine(lines), undefined);
+  });
+
+test("an app's line about its own log file is kept", async () => {
+  const lines = ['failed to open log file "/var/log/app.log": permission denied'];
+  const status = { containerStatuses: [{ name: 'app', state: crashed }] };
+  assert.deepEqual((await read(status, lines)).lines, lines);
 });
 
 const at = (second: number) => new Date(1_000_000_000 + second * 1000).toISOString();

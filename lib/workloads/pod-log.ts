@@ -93,8 +93,14 @@ export async function readFailedLog(
   // A container that runs again has the crash in its previous log.
   const previous = failed.exit !== undefined && failed.container?.endedAt === null;
   const log = await readTail(kube, pod, { container, previous, sinceSeconds });
-  return { pod: pod.name, container, lines: selectLines(log.replaceAll(COLOUR, '')) };
+  const lines = KUBELET_ERROR.test(log) ? [LOST_LOG] : selectLines(log.replaceAll(COLOUR, ''));
+  return { pod: pod.name, container, lines };
 }
+
+/** The kubelet answers 200 before it opens a log, so it sends its own error as the log's text. */
+const KUBELET_ERROR =
+  /^(?:unable to retrieve container logs for \S+|failed to (?:try resolving symlinks in path|open log file) "[^"]*\/pods\/.*)\n?$/;
+const LOST_LOG = '(this log is lost: the kubelet has removed the container)';
 
 /**
  * The kubelet goes back `tailLines` lines, and sends `limitBytes` from there. So long lines push
