@@ -112,6 +112,12 @@ for (const [change, status, expected, why] of [
     'Failed',
     'a failure that stays on its pods',
   ],
+  [
+    { state: 'Failed' },
+    { ...failure('GateFailed'), stableRevision: CANDIDATE },
+    'Failed',
+    'a failure that stays for its new image',
+  ],
   [{ state: 'Retrying' }, {}, 'Retrying', 'a second try'],
   [{ state: 'Failed' }, failure('Aborted'), 'Aborted', 'an abort'],
   [{ state: 'Failed' }, failure('Undone'), 'Aborted', 'a change that was refused as it waited'],
@@ -124,6 +130,19 @@ for (const [change, status, expected, why] of [
     const [view] = viewGroups(groupChanges([aMember('a', change, status)]));
     assert.equal(view?.stages[0]?.cells[0]?.state, expected);
   });
+
+test('an undo of a finished change is Reverting while pods still run it, and then Undone', () => {
+  const undone = { state: 'Failed', begunAt: NOW } as const;
+  const back = aMember('a', undone, failure('Undone'));
+  const onTheWay = aMember('b', undone, { stableRevision: CANDIDATE, candidateRevision: STABLE });
+  const startedBy = { kind: 'Undo', by: 'alice', reason: 'slow' } as const;
+  const memory = { ...onTheWay.status?.memory, progress: { startedBy } };
+  const goingBack = { ...onTheWay, status: { ...onTheWay.status, memory } };
+  const summarize = (...policies: readonly ReloadPolicy[]) =>
+    viewGroups(groupChanges(policies)).map((it) => `${it.state}. ${it.summary}`);
+  assert.deepEqual(summarize(back, goingBack), ['Reverting. 2 namespaces: 1 undone, 1 reverting']);
+  assert.deepEqual(summarize(back), ['Undone. 1 namespace: 1 undone']);
+});
 
 test('a failed change comes before a newer one that is running', () => {
   const policies = [

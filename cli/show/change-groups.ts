@@ -165,6 +165,7 @@ export type GroupView = Pick<ChangeGroup, 'addresses' | 'fleet' | 'source'> & {
   readonly state:
     | 'Failed'
     | 'Aborted'
+    | 'Undone'
     | 'Stopped'
     | 'Reverting'
     | 'Running'
@@ -184,7 +185,7 @@ export type GroupView = Pick<ChangeGroup, 'addresses' | 'fleet' | 'source'> & {
   readonly stages: readonly StageView[];
 };
 
-const GROUP_ORDER = ['Failed', 'Aborted', 'Stopped', 'Reverting', 'Running', 'Waiting'];
+const GROUP_ORDER = ['Failed', 'Aborted', 'Undone', 'Stopped', 'Reverting', 'Running', 'Waiting'];
 
 /** Failures come first, and finished changes last. Otherwise the newest comes first. */
 export function viewGroups(groups: readonly ChangeGroup[]): readonly GroupView[] {
@@ -253,8 +254,9 @@ function findGroupState(parts: readonly ChangeProgress[]): GroupView['state'] {
   const has = (some: readonly ChangeProgress[], ...states: readonly ProgressState[]) =>
     some.some(({ state }) => states.includes(state));
   if (has(open, 'Failed', 'RolledBack', 'Retrying')) return 'Failed';
-  if (has(open, 'Aborted', 'Undone')) return 'Aborted';
   if (has(open, 'Reverting')) return 'Reverting';
+  if (has(open, 'Aborted')) return 'Aborted';
+  if (has(open, 'Undone')) return 'Undone';
   // A fix runs in the namespace that has failed, while the others are still stopped.
   if (has(open, 'Running')) return 'Running';
   if (has(open, 'Stopped')) return 'Stopped';

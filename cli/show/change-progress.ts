@@ -12,6 +12,7 @@ import {
   readReason,
   sayReasons,
 } from '../../lib/model/reasons.ts';
+import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { listAddresses } from './change-address.ts';
@@ -21,6 +22,7 @@ import { listAddresses } from './change-address.ts';
  * - `Failed`: the rollout has failed, and its pods still run the change.
  * - `Retrying`: the change was rolled back, and is having another try.
  * - `Stopped`: the fleet holds the change, because of a failure elsewhere.
+ * - `Reverting`: the pods are going back from the change, after a revert or an undo.
  * - `Paused`: the policy waits for something outside the fleet, such as an approval.
  * - `Withdrawn`: the source has left the change.
  */
@@ -165,6 +167,12 @@ function explainChange(policy: ReloadPolicy, change: SharedChange): Explanation 
 }
 
 function explainFailure({ status = {} }: ReloadPolicy, change: SharedChange): Explanation {
+  const { stableRevision, candidateRevision } = status;
+  // The fleet counts an undo as a failure from its start, so that the change spreads no further.
+  const isUndoRunning =
+    candidateRevision !== undefined && rememberedIn(status).startedBy?.kind === 'Undo';
+  if (isUndoRunning && stableRevision === change.revision)
+    return { state: 'Reverting', reason: 'Undoing', why: 'the pods are going back after an undo' };
   const failure = status.quarantined?.findLast(({ revision }) => revision === change.revision);
   const { reason = '', message = '' } = failure ?? {};
   const why =
@@ -174,7 +182,7 @@ function explainFailure({ status = {} }: ReloadPolicy, change: SharedChange): Ex
   // `abort change/…` refuses a waiting change with an undo.
   const wasUndone = reason === 'Undone' && change.begunAt !== undefined;
   if (isByPerson(reason)) return { state: wasUndone ? 'Undone' : 'Aborted', reason, why };
-  const isOnPods = status.candidateRevision === change.revision;
+  const isOnPods = [candidateRevision, stableRevision].includes(change.revision);
   return { state: isOnPods ? 'Failed' : 'RolledBack', reason, why };
 }
 

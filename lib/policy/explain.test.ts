@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import type { FleetRecord } from '../model/fleet.ts';
 import { listReasons } from '../model/reasons.ts';
 import { type Evidence, explain, listLines, sayStatus } from './explain.ts';
 
@@ -171,4 +172,15 @@ test('no reason puts a chain of clauses into the status message', () => {
     } as ReloadPolicyStatus;
     assert.doesNotMatch(sayStatus({ metadata, status }, 512), /; |undefined|NaN/, code);
   }
+});
+
+test("a fleet's change that was aborted before it began is not called undone", () => {
+  const headline = (begunAt?: number) => {
+    const changes = [{ revision: 'r2', begunAt }] as unknown as FleetRecord['changes'];
+    const fleet = { changes } as FleetRecord;
+    const reasons = [{ reason: 'HeldByUndo', revision: 'r2', text: 'undone by alice' }];
+    return show({ phase: 'Paused', sourceRevision: 'r2', reasons, memory: { fleet } })[0];
+  };
+  assert.equal(headline(), 'Aborted. The edit has reached no pod.');
+  assert.equal(headline(1000), 'Undone.');
 });

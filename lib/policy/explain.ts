@@ -151,8 +151,9 @@ function sayStop({ code }: Statement, status: ReloadPolicyStatus): string {
   const { phase, candidateRevision, wave, rollout = 0, outcome, reasons = [] } = status;
   if (code === 'PodsFailing') return 'Pods are failing.';
   if (code === 'Outage') return 'The app is failing.';
-  if (code === 'HeldByUndo') return 'Undone.';
   if (code === 'RestartNeeded') return 'A restart is needed.';
+  if (code === 'HeldByUndo')
+    return wasAbortedInQueue(status) ? 'Aborted. The edit has reached no pod.' : 'Undone.';
   if (code === 'PreflightFailed') return 'Held. The edit was not rolled out.';
   if (outcome === 'RollbackFailed' && code === 'PodsNotBack') return 'The rollback failed.';
   const state = phase === 'Degraded' ? 'Stopped' : 'Paused';
@@ -162,6 +163,12 @@ function sayStop({ code }: Statement, status: ReloadPolicyStatus): string {
   if (rollout > 0 && outcome === undefined) return 'The rollback is waiting.';
   const isWaiting = reasons.some(({ reason }) => reason === 'RevisionWaits');
   return isWaiting ? 'Held. The change has not begun to roll out.' : `${state}.`;
+}
+
+/** `abort change/…` refuses a fleet's waiting change with an undo. */
+function wasAbortedInQueue({ sourceRevision, memory }: ReloadPolicyStatus): boolean {
+  const change = memory?.fleet?.changes.findLast(({ revision }) => revision === sourceRevision);
+  return change !== undefined && change.begunAt === undefined;
 }
 
 const OUTCOMES: Readonly<Record<Outcome, string>> = {
