@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { revisionName } from '../../lib/sources/content.ts';
-import { aPolicy, aReload, healthy, rolling, STABLE } from '../testing/objects.ts';
+import { aPolicy, aReload, healthy, remembering, rolling, STABLE } from '../testing/objects.ts';
 import { previewAction } from './preview.ts';
 
 const SOURCES = { sources: [{ configMap: { name: 'web' } }, { secret: { name: 'db' } }] };
@@ -92,4 +92,18 @@ test('a retry in a frozen namespace does not promise a rollout now', () => {
   const policy = aPolicy({ ...healthy, rollout: 7, sourceRevision: STABLE, quarantined });
   const { effect } = previewAction('retry', policy, [], { isFrozen: true });
   assert.match(effect, /after this hold has ended: the namespace shop is frozen/);
+});
+
+test('a promotion says that the edit has failed', () => {
+  const failed = remembering({ failed: { reason: 'GateFailed', message: 'orders answered 500' } });
+  const { effect } = previewAction('promote', aPolicy({ ...rolling, ...failed }), []);
+  assert.match(effect, /^The change has failed: orders answered 500\. /);
+  assert.doesNotMatch(previewAction('promote', aPolicy(rolling), []).effect, /failed/);
+});
+
+test('a retry does not call an undo a failure', () => {
+  const undone = { revision: STABLE, rollout: 7, reason: 'Undone', message: 'undone by alice' };
+  const quarantined = [{ ...undone, failureTime: '2026-11-02T10:44:00Z' }];
+  const policy = aPolicy({ ...healthy, rollout: 7, sourceRevision: STABLE, quarantined });
+  assert.match(previewAction('retry', policy, []).effect, /\. It was undone by alice$/);
 });

@@ -8,13 +8,14 @@ import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { stableIn } from '../../crds/reload-policy-status.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
-import { type Reason, SOURCE_FAULTS } from '../../lib/model/reasons.ts';
+import { isByPerson, type Reason, SOURCE_FAULTS } from '../../lib/model/reasons.ts';
 import type { RevisionRequest, Situation } from '../../lib/model/situation.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
-import { progressOf } from '../../lib/policy/policy-status.ts';
+import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
 import { BLANK_REQUEST, chooseUndoTarget, toUndoRequest } from '../../lib/policy/undo-target.ts';
 import { isRevoked } from '../../lib/sources/revisions.ts';
+import { withPeriod } from '../../lib/text/clauses.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { causeOf, digestSpecs, type View } from '../../operator/plan/state/index.ts';
@@ -106,11 +107,13 @@ const PREVIEWS: Readonly<
     const skipped = ', without the rest of the bake, its gates or an approval';
     const holds = describeRemainingHolds(policy);
     const end = `The rollout succeeds as soon as all pods have ${sayCandidate(policy)}, without the rest of the bake and its gates.`;
+    const effect =
+      wave > length
+        ? `${end}${holds === null ? '' : ` It is still held: ${holds}.`}`
+        : `${sayOpening(policy, `Wave ${wave} of ${length}`, skipped)} Its pods get ${sayCandidate(policy)}.`;
+    const { failed } = rememberedIn(policy.status ?? {});
     return {
-      effect:
-        wave > length
-          ? `${end}${holds === null ? '' : ` It is still held: ${holds}.`}`
-          : `${sayOpening(policy, `Wave ${wave} of ${length}`, skipped)} Its pods get ${sayCandidate(policy)}.`,
+      effect: failed ? `The change has failed: ${withPeriod(failed.message)} ${effect}` : effect,
       refusal: whyNot('promote', policy, wave > length ? null : wave),
     };
   },
@@ -158,7 +161,7 @@ function previewRetry(policy: ReloadPolicy, reloads: readonly Reload[]): Preview
   const { metadata, status = {} } = policy;
   const failed = retryableRevisions(status).at(-1);
   if (failed === undefined) return { effect: '', refusal: 'no revision is refused' };
-  const { revision, rollout, message } = failed;
+  const { revision, rollout, reason, message } = failed;
   const change = revision === status.stableRevision ? 'The new pod template' : revision;
   const isAskedFor = [status.sourceRevision, status.candidateRevision].includes(revision);
   const holds = describeRemainingHolds(policy);
@@ -169,7 +172,7 @@ function previewRetry(policy: ReloadPolicy, reloads: readonly Reload[]): Preview
   const request: RevisionRequest = { ...BLANK_REQUEST, kind: 'retry', rollout };
   return {
     args: ['retry', revision, '--policy', metadata.name],
-    effect: `${change} ${result}. It failed because: ${message}`,
+    effect: `${change} ${result}. ${isByPerson(reason) ? 'It was' : 'It failed because:'} ${message}`,
     refusal: whyRefused(viewOfStatus(policy, reloads), request),
     target: { rollout, revision },
   };

@@ -152,6 +152,7 @@ export type Retryable = {
   readonly revision: string;
   /** 0 if the revision was undone before the first rollout. */
   readonly rollout: number;
+  readonly reason: string;
   readonly message: string;
 };
 
@@ -162,8 +163,8 @@ export type Retryable = {
 export function retryableRevisions(status: ReloadPolicyStatus = {}): readonly Retryable[] {
   const { candidateRevision: revision, rollout = 0 } = status;
   const quarantined = (status.quarantined ?? []).map((it) => ({ ...it, rollout: it.rollout ?? 0 }));
-  const message = rememberedIn(status).failed?.message;
-  return message === undefined || revision === undefined
+  const { failed } = rememberedIn(status);
+  return failed === null || revision === undefined
     ? quarantined
-    : [...quarantined, { revision, rollout, message }];
+    : [...quarantined, { revision, rollout, reason: failed.reason, message: failed.message }];
 }

@@ -174,6 +174,18 @@ async function readAppLog(
   return await readFailedLog(kube, failing, { named, since });
 }
 
+/** The log that the operator has kept for a failed rollout, or why it cannot be shown. */
+export type PastLog = Pick<AppLog, 'lines'> | { readonly message: string };
+
+export async function readPastLog(cluster: Cluster, reloadName: string): Promise<PastLog> {
+  const kept = (await findReload(cluster, reloadName))?.status?.log;
+  if (kept === undefined) return { message: 'The log is no longer kept.' };
+  const lines = await decryptLog(cluster.kube, cluster.namespace, kept).catch(explainMissingLog);
+  return lines instanceof Problem
+    ? { message: `The app's log is not shown: ${oneLine(lines.message)}` }
+    : { lines };
+}
+
 type PodEvent = ApiJson<Required<Pick<CoreV1Event, 'message' | 'lastTimestamp'>>> & {
   readonly involvedObject: { readonly name: string };
 };

@@ -30,7 +30,10 @@ const ActionRequest = z.object({
   why: z.string().max(500),
 });
 
-/** `offers` lists the actions for a policy. `act` runs the action of an `ActionRequest`. */
+/**
+ * `offers` lists the actions for a policy. `act` runs the action of an `ActionRequest`.
+ * `forgetRights` makes both ask for the user's rights again.
+ */
 export function createActions(kube: Kube, caches: Pick<Live, 'findPolicy' | 'reloads'>) {
   const rightsByNamespace = new Map<string, Promise<ReadonlySet<Right>>>();
 
@@ -44,6 +47,7 @@ export function createActions(kube: Kube, caches: Pick<Live, 'findPolicy' | 'rel
     return offeredActions({ policy, reloads: caches.reloads(namespace), rights, isFrozen });
   };
   return {
+    forgetRights: () => rightsByNamespace.clear(),
     offers: async (namespace: string, name: string) => {
       const policy = caches.findPolicy(namespace, name);
       return policy === undefined ? [] : await listActions(policy);

@@ -386,3 +386,20 @@ test('the page loads no external resources and cannot be embedded', async (t) =>
     assert.equal((await fetch(baseUrl + path)).status, 200, path);
   }
 });
+
+test('a page that is loaded again gets the rights that the user has now', async (t) => {
+  const api = shop();
+  let allowed = false;
+  t.mock.method(api.kube, 'create', async () => ({ status: { allowed } }));
+  const dashboard = await startDashboard(t, api, { canAct: true });
+  const loadPage = async () => {
+    for await (const { policies } of streamUpdates(dashboard)) if (policies.length > 0) break;
+    const { baseUrl, authorization } = dashboard;
+    const url = `${baseUrl}/actions?namespace=shop&policy=web`;
+    const response = await fetch(url, { headers: { authorization } });
+    return new Set(((await response.json()) as OfferedAction[]).map((it) => it.hasRight));
+  };
+  assert.deepEqual(await loadPage(), new Set([false]));
+  allowed = true;
+  assert.deepEqual(await loadPage(), new Set([true]));
+});

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { readExplanation } from '../cluster/failure.ts';
+import { readExplanation, readPastLog } from '../cluster/failure.ts';
 import type { DiffLine } from '../show/changes.ts';
 import { readPendingDiff, readRolloutDiff } from '../show/read-diff.ts';
 import { createActions } from './actions.ts';
@@ -102,7 +102,12 @@ export function createSite(
     gets.set('/change-plan', changes.plan);
     posts.set('/act-on-change', changes.act);
   }
-  return { ...site, getHandlers: gets, postHandlers: posts };
+  // A user who has just got a role reloads the page.
+  const stream: Site['stream'] = (write, disconnected) => {
+    actions.forgetRights();
+    return streamUpdates(write, disconnected);
+  };
+  return { stream, getHandlers: gets, postHandlers: posts };
 }
 
 /** What the page fetches for the policy on its screen. */
@@ -123,10 +128,13 @@ function createReadHandlers(kube: Kube, clusterWatch: Live): Site['getHandlers']
     toDiff(await readPendingDiff(cluster, policy));
   const explanation: Read = (cluster, policy) =>
     readExplanation(cluster, policy, { isOnPage: true });
+  const pastLog: Read = (cluster, { metadata }, query) =>
+    readPastLog(cluster, `${metadata.name}-${Number(query.get('rollout'))}`);
   return new Map([
     ['/diff', withPolicy(diff)],
     ['/pending-diff', withPolicy(pendingDiff)],
     ['/explanation', withPolicy(explanation)],
+    ['/past-log', withPolicy(pastLog)],
   ]);
 }
 

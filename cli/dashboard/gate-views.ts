@@ -57,7 +57,9 @@ function gateView(name: string, result: GateResult | null, line: GateLine | null
 /** The status has results only during a bake. Afterwards it remembers the gates that failed. */
 function findLastResult(gate: string, status: Status): GateResult | null {
   const current = status.gates?.find(({ name }) => name === gate);
-  if (current !== undefined) return current;
+  // A gate passes at the end of a bake. After a failure, `Pass` only says that it had not failed yet.
+  const isCutShort = current?.verdict === 'Pass' && rememberedIn(status).failed !== null;
+  if (current !== undefined) return isCutShort ? { ...current, verdict: 'NotJudged' } : current;
   if (lastFailure(status) === undefined) return null;
   const failure = rememberedIn(status).gateFailures.find((it) => it.gate === gate);
   return failure ? { verdict: 'Fail', message: failure.message } : null;

@@ -88,3 +88,17 @@ test('a failed rollout that waits for a person can be retried, though its revisi
 test('after a rollback, undo is not offered: it would take back the good edit', () => {
   assert.deepEqual(offered({ ...atRest, outcome: 'RolledBack' }), ['freeze shop']);
 });
+
+test("a refusal keeps the case of the policy's name, and says where --to can be used", () => {
+  const undone = { revision: CANDIDATE, rollout: 7, reason: 'Undone', message: 'undone by alice' };
+  const quarantined = [{ ...undone, failureTime: '2026-11-02T10:44:00Z' }];
+  const actions = offeredActions({
+    policy: aPolicy({ ...atRest, quarantined }),
+    reloads: [aReload(7, { revision: STABLE, from: CANDIDATE }, { outcome: 'Succeeded' })],
+    rights: new Set(ALL_RIGHTS),
+    isFrozen: false,
+  });
+  const why = actions.find(({ name }) => name === 'undo')?.whyUnavailable ?? '';
+  assert.match(why, /^web is already undone/);
+  assert.match(why, /In a terminal, run kubectl reload undo web -n shop --to REVISION$/);
+});

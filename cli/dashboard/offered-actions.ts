@@ -5,7 +5,7 @@
 
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { toSentence } from '../../lib/text/clauses.ts';
+import { toSentence, withPeriod } from '../../lib/text/clauses.ts';
 import { previewAction } from '../actions/preview.ts';
 import { isRolloutPaused } from '../actions/request.ts';
 
@@ -77,11 +77,19 @@ export function offeredActions(input: OfferInput): readonly OfferedAction[] {
       effect,
       target: { uid, ...target },
       reason: REASONS[name],
-      whyUnavailable: refusal && toSentence(refusal),
+      whyUnavailable: refusal && sayRefusal(refusal, policy),
     });
   });
   const freeze = { ...freezeButton(namespace, isFrozen), target: null, whyUnavailable: null };
   return [...requests, offer('patch namespaces', freeze)];
+}
+
+/** A policy's name keeps its case. The page has no `--to`, so the refusal leads to the terminal. */
+function sayRefusal(refusal: string, { metadata: { name, namespace } }: ReloadPolicy): string {
+  const sentence = refusal.startsWith(`${name} `) ? withPeriod(refusal) : toSentence(refusal);
+  return refusal.includes('--to')
+    ? `${sentence} In a terminal, run kubectl reload undo ${name} -n ${namespace} --to REVISION`
+    : sentence;
 }
 
 function freezeButton(

@@ -266,3 +266,26 @@ test('a rollback comes before a rollout, and a rollout before a queue, though al
     ],
   );
 });
+
+test('a failed rollout that waits for a person has a failed wave, and no gate that has passed', () => {
+  const status: ReloadPolicyStatus = {
+    ...rolling,
+    ...remembering({ failed: { reason: 'GateFailed', message: 'orders answered 500' } }),
+    gates: [{ name: 'errors', verdict: 'Pass', message: 'web-a failed 8 of 8 requests' }],
+  };
+  const { waves, gates } = policyView({ policy: aPolicy(status), reloads: [], pods: [] });
+  assert.deepEqual(
+    waves.map(({ state }) => state),
+    ['passed', 'failed', 'next'],
+  );
+  assert.equal(gates.find(({ name }) => name === 'errors')?.verdict, 'NotJudged');
+});
+
+test('a refused edit is shown by itself, unless the last rollout shows it', () => {
+  const refusedAfter = (revision: string) => {
+    const policy = aPolicy({ ...failedFor('Undone'), sourceRevision: CANDIDATE });
+    return policyView({ policy, reloads: [aReload(7, { revision })], pods: [] }).refused;
+  };
+  assert.equal(refusedAfter(STABLE), CANDIDATE, 'the last rollout was the undo');
+  assert.equal(refusedAfter(CANDIDATE), null);
+});

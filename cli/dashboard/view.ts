@@ -51,6 +51,8 @@ export type RolloutView = {
   readonly why: string;
   readonly message: string;
   readonly explanation: Explanation;
+  /** The operator has kept the log of a failed pod. */
+  readonly hasLog: boolean;
 };
 
 /**
@@ -74,6 +76,7 @@ const STATES = [
 export type PolicyView = {
   readonly namespace: string;
   readonly name: string;
+  readonly resourceVersion: string;
   /** Null until an operator has reconciled the policy. */
   readonly phase: NonNullable<ReloadPolicyStatus['phase']> | null;
   /** `Failing`: pods fail now. After a rollback, the pods serve. */
@@ -85,6 +88,8 @@ export type PolicyView = {
   readonly candidate: string | null;
   /** The revision of a change whose rollout has not begun. A new pod template keeps stable's. */
   readonly pending: string | null;
+  /** The sources' revision if it is refused, and the last rollout was another one, such as its undo. */
+  readonly refused: string | null;
   /** The revision of the last rollout, if that rollout put it in quarantine. */
   readonly failed: string | null;
   /** A warning if the pods are not protected, or if nothing checks that the apps loaded an edit. */
@@ -135,6 +140,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
   return {
     namespace: metadata.namespace,
     name: metadata.name,
+    resourceVersion: metadata.resourceVersion,
     phase,
     state: findState(status),
     message: oneLine(message),
@@ -142,6 +148,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     stable: stableRevision,
     candidate: candidateRevision,
     pending: findPendingRevision(status),
+    refused: findRefusedRevision(status, lastReload),
     failed,
     unproved: describeWarnings(policy).join('; ') || null,
     rollout,
@@ -205,6 +212,13 @@ function findPendingRevision(status: ReloadPolicyStatus): string | null {
   return begun.includes(sourceRevision) ? null : sourceRevision;
 }
 
+function findRefusedRevision(status: ReloadPolicyStatus, last: Reload | undefined): string | null {
+  const { sourceRevision, stableRevision, quarantined = [] } = status;
+  // A new pod template is refused under the stable revision.
+  if (sourceRevision === stableRevision || sourceRevision === last?.spec.revision) return null;
+  return quarantined.find(({ revision }) => revision === sourceRevision)?.revision ?? null;
+}
+
 function podView(pod: ObservedPod, status: ReloadPolicyStatus, failed: string | null): PodView {
   const isSidecarLogUnread = pod.managed && pod.report === null;
   const podWithReport = isSidecarLogUnread ? { ...pod, report: reportFromCounts(status) } : pod;
@@ -264,5 +278,6 @@ function rolloutView(reload: Reload): RolloutView {
     why: oneLine(describeRollout(spec)),
     message: oneLine(status.message ?? ''),
     explanation: explainPast(reload),
+    hasLog: status.log !== undefined,
   };
 }

@@ -19,9 +19,10 @@ export type WaveView = {
    * - open: it is running.
    * - passed: its bake ended without a failure.
    * - promoted: the rollout went on, or succeeded, before this wave passed.
+   * - failed: it has failed, and the rollout is waiting for a person.
    * - ended: the rollout failed or was ended before this wave passed.
    */
-  readonly state: 'passed' | 'open' | 'promoted' | 'ended' | 'next';
+  readonly state: 'passed' | 'open' | 'promoted' | 'failed' | 'ended' | 'next';
   readonly pods: number | null;
   readonly needsApproval: boolean;
   readonly approvedBy: string | null;
@@ -56,14 +57,13 @@ export function waveViews({ spec, status = {} }: ReloadPolicy): readonly WaveVie
   });
 }
 
-function waveState(
-  { waves = [], outcome, candidateRevision }: ReloadPolicyStatus,
-  index: number,
-): WaveView['state'] {
+function waveState(status: ReloadPolicyStatus, index: number): WaveView['state'] {
+  const { waves = [], outcome, candidateRevision } = status;
   const { openTime = null, passTime } = waves[index] ?? {};
   if (openTime === null) return 'next';
   if (passTime) return 'passed';
   const hasLaterWave = index < waves.length - 1;
   if (hasLaterWave || outcome === 'Succeeded') return 'promoted';
-  return candidateRevision ? 'open' : 'ended';
+  if (candidateRevision === undefined) return 'ended';
+  return rememberedIn(status).failed === null ? 'open' : 'failed';
 }

@@ -16,13 +16,14 @@ import { lookOf, pill } from './states.mjs';
 import { count, formatTime, policyKey } from './words.mjs';
 
 /** @import { GroupVerb } from '../../actions/group-steps.ts' */
-/** @import { ReadExplanation } from '../../cluster/failure.ts' */
+/** @import { PastLog, ReadExplanation } from '../../cluster/failure.ts' */
 /** @import { Diff, PageUpdate } from '../dashboard.ts' */
 /** @import { PolicyView, RolloutView } from '../view.ts' */
 
 /**
  * The last update, and the user's choices. `compared` is the rollout whose changes the user has
  * asked for. That choice lasts while `until` describes the policy: see {@link describeEdits}.
+ * `logged` is the rollout whose log the user has asked for.
  */
 const state = {
   update: /** @type {PageUpdate | null} */ (null),
@@ -31,6 +32,7 @@ const state = {
   policy: hashParams.get('policy'),
   pod: /** @type {string | null} */ (null),
   compared: /** @type {{ rollout: number, until: string } | null} */ (null),
+  logged: /** @type {number | null} */ (null),
   filter: '',
 };
 /** @type {ReturnType<typeof createFetcher<ReadExplanation>>} */
@@ -39,6 +41,8 @@ const fetchExplanation = createFetcher(draw);
 const fetchDiff = createFetcher(draw);
 /** @type {ReturnType<typeof createFetcher<Diff>>} */
 const fetchPendingDiff = createFetcher(draw);
+/** @type {ReturnType<typeof createFetcher<PastLog>>} */
+const fetchPastLog = createFetcher(draw);
 /** A pod may log its error after the status has last changed. */
 const EXPLANATION_REFRESH_MS = 10_000;
 
@@ -109,7 +113,7 @@ function drawPolicy(policy) {
   const past = h(
     'section.card.past',
     { 'data-key': 'history' },
-    history(policy, rollout?.rollout ?? null, now()),
+    history(policy, { compared: rollout?.rollout ?? null, log: requestedLog(policy), now: now() }),
   );
   const left = [
     pendingCard(policy),
@@ -225,15 +229,31 @@ function explain({ namespace, name, phase, history: all, explanation: ofStatus }
 }
 
 /** @param {PolicyView} policy */
-function pendingCard({ namespace, name, stable, pending, explanation: why }) {
-  if (pending === null) return null;
+function requestedLog({ namespace, name }) {
+  const rollout = state.logged;
+  if (rollout === null) return null;
+  const query = new URLSearchParams({ namespace, policy: name, rollout: String(rollout) });
+  return { rollout, answer: fetchPastLog(`/past-log?${query}`, null, null) };
+}
+
+/**
+ * Compares stable with the user's objects. A second pod template keeps the revision, so each new
+ * status fetches the lines again.
+ * @param {PolicyView} policy
+ */
+function pendingCard({ namespace, name, resourceVersion, stable, pending, refused }) {
+  const revision = pending ?? refused;
+  if (revision === null) return null;
   const query = new URLSearchParams({ namespace, policy: name });
-  const answer = fetchPendingDiff(`/pending-diff?${query}`, [stable, pending], why);
-  const heading = ['What will change', h('span.count', {}, 'its rollout has not begun')];
+  const answer = fetchPendingDiff(`/pending-diff?${query}`, [stable, revision], resourceVersion);
+  const heading =
+    pending === null
+      ? ['What the sources still have', h('span.count', {}, 'no pod gets it')]
+      : ['What will change', h('span.count', {}, 'its rollout has not begun')];
   return h(
     'section.card.pending',
     { 'data-key': 'pending' },
-    diff(heading, { from: stable, revision: pending }, answer),
+    diff(heading, { from: stable, revision }, answer),
   );
 }
 
@@ -259,7 +279,7 @@ function changesCard({ namespace, name, history: all }, { rollout, from, revisio
 
 /** @param {string} key */
 function choosePolicy(key) {
-  Object.assign(state, { policy: key, pod: null, compared: null });
+  Object.assign(state, { policy: key, pod: null, compared: null, logged: null });
   hashParams.set('policy', key);
   window.history.replaceState(null, '', `#${hashParams}`);
   draw();
@@ -282,7 +302,10 @@ function closest(target, selector) {
 
 document.addEventListener('click', ({ target }) => {
   const { dataset } =
-    closest(target, '[data-policy], [data-pod], [data-compare], [data-action], [data-close]') ?? {};
+    closest(
+      target,
+      '[data-policy], [data-pod], [data-compare], [data-log], [data-action], [data-close]',
+    ) ?? {};
   if (dataset === undefined) return;
   if (dataset.policy !== undefined) {
     choosePolicy(dataset.policy);
@@ -298,6 +321,7 @@ document.addEventListener('click', ({ target }) => {
     return refreshActions();
   }
   if (dataset.pod !== undefined) state.pod = dataset.pod;
+  if (dataset.log !== undefined) state.logged = Number(dataset.log);
   if (dataset.compare !== undefined && policy)
     state.compared = { rollout: Number(dataset.compare), until: describeEdits(policy) };
   draw();

@@ -1,6 +1,7 @@
 import { h, mark } from './dom.mjs';
 import { count, duration, short } from './words.mjs';
 
+/** @import { PastLog } from '../../cluster/failure.ts' */
 /** @import { Diff } from '../dashboard.ts' */
 /** @import { GateLine } from '../gate-lines.ts' */
 /** @import { GateView } from '../gate-views.ts' */
@@ -26,12 +27,12 @@ export function waves(policy, now) {
       'Waves',
       h('span.count', {}, rollout === 0 ? 'no rollout yet' : `rollout ${rollout}`),
     ),
-    policy.begun && h('p.muted', {}, `It began because ${policy.begun}.`),
+    policy.begun && h('p.muted', {}, `Why it began: ${policy.begun}.`),
     h('ol.waves', {}, items),
   ];
 }
 
-const MARKS = { passed: '✓', open: '●', promoted: '»', ended: '✗', next: '○' };
+const MARKS = { passed: '✓', open: '●', promoted: '»', failed: '✗', ended: '✗', next: '○' };
 
 /**
  * @param {WaveView} wave
@@ -80,6 +81,8 @@ function describeState({ state, openTime, passTime, needsApproval, bake }, now) 
       return `open for ${duration(now - Date.parse(openTime ?? ''))}`;
     case 'promoted':
       return 'promoted: the rollout did not wait for it';
+    case 'failed':
+      return 'failed: its pods keep the change';
     case 'ended':
       return 'ended before it passed';
     case 'next':
@@ -263,16 +266,22 @@ const OUTCOMES = {
 };
 
 /**
- * `compared` is the rollout whose changes are shown.
- * @param {PolicyView} policy
- * @param {number | null} compared
- * @param {number} now
+ * `compared` is the rollout whose changes are shown. `log` is the log that the user has asked for.
+ * @typedef {object} HistoryContext
+ * @property {number | null} compared
+ * @property {{ rollout: number, answer: PastLog | null } | null} log
+ * @property {number} now
  */
-export function history({ history: all, failed }, compared, now) {
-  const items = all.map((it) => historyItem(it, { failed, compared, now }));
+
+/**
+ * @param {PolicyView} policy
+ * @param {HistoryContext} context
+ */
+export function history(policy, context) {
+  const items = policy.history.map((it) => historyItem(it, policy, context));
   return [
     h('h2', {}, 'History'),
-    all.length === 0
+    items.length === 0
       ? h('p.muted', {}, 'There has been no rollout yet.')
       : h('ol.history', {}, items),
   ];
@@ -280,15 +289,24 @@ export function history({ history: all, failed }, compared, now) {
 
 /**
  * @param {RolloutView} rollout
- * @param {{ failed: string | null, compared: number | null, now: number }} context
+ * @param {PolicyView} policy
+ * @returns {[label: string, symbol: string, tone: string]}
  */
-function historyItem(
-  { rollout, revision, from, outcome, startTime, completionTime, why, explanation },
-  { failed, compared, now },
-) {
-  const isGoingBack = outcome === null && revision === failed;
-  const shownOutcome = isGoingBack ? 'RolledBack' : (outcome ?? '');
-  const [symbol, tone] = OUTCOMES[shownOutcome] ?? ['●', 'busy'];
+function describeOutcome({ outcome, revision }, { failed, waves: all }) {
+  if (outcome !== null) return [outcome, ...(OUTCOMES[outcome] ?? ['●', 'busy'])];
+  if (revision === failed) return ['rolling back', '↶', 'bad'];
+  const hasFailed = all.some(({ state }) => state === 'failed');
+  return hasFailed ? ['failed, and not rolled back', '✗', 'bad'] : ['under way', '●', 'busy'];
+}
+
+/**
+ * @param {RolloutView} item
+ * @param {PolicyView} policy
+ * @param {HistoryContext} context
+ */
+function historyItem(item, policy, { compared, log, now }) {
+  const { rollout, revision, from, startTime, completionTime, why, explanation, hasLog } = item;
+  const [label, symbol, tone] = describeOutcome(item, policy);
   const [start, end] = [
     Date.parse(startTime ?? ''),
     completionTime ? Date.parse(completionTime) : now,
@@ -306,7 +324,7 @@ function historyItem(
         compare,
         from === revision ? 'changes' : `${short(from)} → ${short(revision)}`,
       ),
-    h(`span.${tone}`, {}, outcome ?? (isGoingBack ? 'rolling back' : 'under way')),
+    h(`span.${tone}`, {}, label),
     startTime &&
       h(
         'time',
@@ -326,7 +344,21 @@ function historyItem(
       startTime && ` · took ${duration(end - start)}${completionTime ? '' : ' so far'}`,
     ),
     explanation.why && h('div.reason', {}, `${explanation.what} Why: ${explanation.why}`),
+    hasLog && pastLog(rollout, log),
   );
+}
+
+/**
+ * A log may contain credentials, so it is fetched only on request.
+ * @param {number} rollout
+ * @param {HistoryContext['log']} log
+ */
+function pastLog(rollout, log) {
+  if (log?.rollout !== rollout)
+    return h('button.link', { type: 'button', 'data-log': rollout }, "Show the app's log");
+  const { answer } = log;
+  if (answer !== null && 'lines' in answer) return h('pre', {}, answer.lines.join('\n'));
+  return h('p.muted', {}, answer?.message ?? 'Reading the log…');
 }
 
 /**

@@ -25,7 +25,7 @@ const LOOKS = {
   Failed: ['Failed', '✗', 'bad'],
   Aborted: ['Aborted', '✗', 'bad'],
   Undone: ['Undone', '↶', 'bad'],
-  Reverting: ['Reverting', '↶', 'busy'],
+  Reverting: ['Going back', '↶', 'busy'],
   Running: ['Running', '●', 'busy'],
   Waiting: ['Waiting', '○', 'muted'],
   Withdrawn: ['Withdrawn', '↶', 'muted'],
