@@ -57,7 +57,7 @@ function gateView(name: string, result: GateResult | null, line: GateLine | null
 /** The status has results only during a bake. Afterwards it remembers the gates that failed. */
 function findLastResult(gate: string, status: Status): GateResult | null {
   const current = status.gates?.find(({ name }) => name === gate);
-  // A gate passes at the end of a bake. After a failure, `Pass` only says that it had not failed yet.
+  // A gate passes only at the end of a bake. After a failure, `Pass` means "not failed so far".
   const isCutShort = current?.verdict === 'Pass' && rememberedIn(status).failed !== null;
   if (current !== undefined) return isCutShort ? { ...current, verdict: 'NotJudged' } : current;
   if (lastFailure(status) === undefined) return null;

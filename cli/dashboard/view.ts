@@ -88,7 +88,7 @@ export type PolicyView = {
   readonly candidate: string | null;
   /** The revision of a change whose rollout has not begun. A new pod template keeps stable's. */
   readonly pending: string | null;
-  /** The sources' revision if it is refused, and the last rollout was another one, such as its undo. */
+  /** The sources' revision if it is refused, unless the last rollout shows it. An undo does not. */
   readonly refused: string | null;
   /** The revision of the last rollout, if that rollout put it in quarantine. */
   readonly failed: string | null;
