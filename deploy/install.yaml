@@ -84,6 +84,8 @@ metadata:
     app.kubernetes.io/version: "0.2.0"
 spec:
   minAvailable: 1
+  # A pod that crashes serves nobody, so it must not block a drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: fleet-reload
@@ -101,6 +103,8 @@ metadata:
     app.kubernetes.io/version: "0.2.0"
 spec:
   minAvailable: 1
+  # A pod that crashes serves nobody, so it must not block a drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: fleet-reload-webhook
@@ -260,6 +264,19 @@ rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloadclasses]
     verbs: [get, list, watch]
+---
+# Source: fleet-reload/templates/default-class.yaml
+# The operator restores the class if somebody deletes it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: fleet-reload-class-restorer
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.2.0"
+rules:
+  - { apiGroups: [fleetreload.dev], resources: [reloadclasses], verbs: [create] }
 ---
 # Source: fleet-reload/templates/protected.yaml
 # The chart does not bind this role. The operator binds it to itself in each namespace that has the fleetreload.dev/protect label.
@@ -428,6 +445,19 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-r
 subjects:
   - { kind: ServiceAccount, name: fleet-reload, namespace: fleet-reload-system }
   - { kind: ServiceAccount, name: fleet-reload-webhook, namespace: fleet-reload-system }
+---
+# Source: fleet-reload/templates/default-class.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: fleet-reload-class-restorer
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.2.0"
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-reload-class-restorer }
+subjects:
+  - { kind: ServiceAccount, name: fleet-reload, namespace: fleet-reload-system }
 ---
 # Source: fleet-reload/templates/webhook.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1478,6 +1508,29 @@ spec:
       reason: Forbidden
       messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: only users who can update the Namespace can exclude a workload'"
 ---
+# Source: fleet-reload/templates/default-class.yaml
+# RBAC cannot limit a create to one name.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-account-class
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.2.0"
+spec:
+  # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
+  failurePolicy: Fail
+  matchConditions:
+    - name: the-operator
+      expression: request.userInfo.username == 'system:serviceaccount:fleet-reload-system:fleet-reload'
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [fleetreload.dev], apiVersions: ["*"], operations: [CREATE], resources: [reloadclasses] }
+  validations:
+    - expression: request.name == 'default'
+      message: the operator can only create the ReloadClass default
+---
 # Source: fleet-reload/templates/injection.yaml
 # A refused template stays refused while the webhook is unavailable. Scaling the ReplicaSet to all replicas is allowed, because the Deployment may have no other pod.
 apiVersion: admissionregistration.k8s.io/v1
@@ -1927,6 +1980,19 @@ metadata:
     app.kubernetes.io/version: "0.2.0"
 spec:
   policyName: fleet-reload-binding-class
+  validationActions: [Deny]
+---
+# Source: fleet-reload/templates/default-class.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fleet-reload-account-class
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.2.0"
+spec:
+  policyName: fleet-reload-account-class
   validationActions: [Deny]
 ---
 # Source: fleet-reload/templates/injection.yaml

@@ -60,9 +60,9 @@ export async function renderManifests(
   return `${[...namespace, ...documents].join('\n---\n')}\n`;
 }
 
-/** Helm must not take these objects for its own, and Argo CD must not run the class as a hook. */
+/** Helm must not take these objects for its own, and Argo CD must not skip the class. */
 const HELM_METADATA =
-  /^ *(app\.kubernetes\.io\/managed-by: Helm|(helm\.sh\/(chart|hook[a-z-]*)|fleetreload\.dev\/chart-spec): .*)\n/gm;
+  /^ *(app\.kubernetes\.io\/managed-by: Helm|(helm\.sh\/(chart|hook[a-z-]*)|argocd\.argoproj\.io\/hook|fleetreload\.dev\/chart-spec): .*)\n/gm;
 
 /** Splits the output of `helm template`, and removes what only Helm understands. */
 export function toPlainDocuments(rendered: string): readonly string[] {

@@ -1,5 +1,6 @@
 // Runs as a Helm hook. It writes changes of the value defaultClass.spec into the existing class, and
-// keeps people's edits of the other fields. SPEC is that value, as JSON.
+// keeps people's edits of the other fields. It creates a missing class, as in Argo CD's first sync.
+// SPEC is that value, as JSON.
 import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 
@@ -9,15 +10,23 @@ const MERGED = { gates: {}, preflight: {} };
 
 const { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, SPEC } = process.env;
 const server = `https://${KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$&]')}:${KUBERNETES_SERVICE_PORT}`;
-const url = `${server}/apis/fleetreload.dev/v1alpha1/reloadclasses/default`;
+const url = `${server}/apis/fleetreload.dev/v1alpha1/reloadclasses`;
 const authorization = `Bearer ${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8')}`;
 
 const wanted = JSON.parse(SPEC) ?? {};
-const live = await request('');
-if (live !== null) {
+const OPTIONS = '?fieldManager=helm-default-class&fieldValidation=Strict';
+const live = await request('GET', '/default');
+if (live === null)
+  await request('POST', OPTIONS, {
+    apiVersion: 'fleetreload.dev/v1alpha1',
+    kind: 'ReloadClass',
+    metadata: { name: 'default', annotations: { [GIVEN]: SPEC } },
+    spec: wanted,
+  });
+else {
   const recorded = live.metadata.annotations?.[GIVEN];
   const given = recorded === undefined ? findGiven(live) : JSON.parse(recorded);
-  await request('?fieldManager=helm-default-class&fieldValidation=Strict', {
+  await request('PATCH', `/default${OPTIONS}`, {
     metadata: { annotations: { [GIVEN]: SPEC } },
     // A gate or check that a person has added stays, also if the value no longer has any.
     spec: diff({ ...MERGED, ...given }, { ...MERGED, ...wanted }),
@@ -52,11 +61,13 @@ function findGiven({ metadata: { managedFields = [] }, spec = {} }) {
   );
 }
 
-/** Reads the class, or patches it. Returns null if somebody has deleted it. */
-async function request(query, patch) {
-  const answer = await fetch(url + query, {
-    headers: { authorization, 'content-type': 'application/merge-patch+json' },
-    ...(patch && { method: 'PATCH', body: JSON.stringify(patch) }),
+/** Returns null if the class does not exist. */
+async function request(method, path, sent) {
+  const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
+  const answer = await fetch(url + path, {
+    method,
+    headers: { authorization, 'content-type': type },
+    ...(sent && { body: JSON.stringify(sent) }),
   });
   if (answer.status === 404) return null;
   const body = await answer.json();

@@ -7,6 +7,8 @@ metadata:
   labels: {{- include "fleet-reload.labels" . | nindent 4 }}
 spec:
   minAvailable: 1
+  # A pod that crashes serves nobody, so it must not block a drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "fleet-reload.selector" . | nindent 6 }}
 {{- end }}

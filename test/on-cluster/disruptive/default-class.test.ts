@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { kubectl } from '../../support/kubectl.ts';
 import { CHART, helm, SYSTEM } from '../../support/operator.ts';
 import { story } from '../../support/story.ts';
+import { until } from '../../support/until.ts';
 
 const CLASS = 'reloadclass/default';
 const edit = (releaseBudget: string) =>
@@ -33,5 +34,35 @@ story(
     await helm('rollback');
     await upgrade('--server-side=true', '--force-conflicts');
     assert.equal(await read(), `${uid} 9m `);
+  },
+);
+
+story(
+  'a deleted default class comes back with its edits, and the operator can create no other',
+  async ({ t }) => {
+    await edit('9m');
+    t.after(() => edit('4m30s'));
+    const before = await read();
+    await kubectl(['delete', CLASS, '--wait=false']);
+    await until('the class is back', async () => (await read().catch(() => before)) !== before);
+    assert.match(await read(), / 9m $/);
+
+    const other = {
+      apiVersion: 'fleetreload.dev/v1alpha1',
+      kind: 'ReloadClass',
+      metadata: { name: 'other' },
+      spec: {},
+    };
+    const create = [
+      'create',
+      '--dry-run=server',
+      `--as=system:serviceaccount:${SYSTEM}:fleet-reload`,
+      '-f',
+      '-',
+    ];
+    await assert.rejects(
+      kubectl(create, JSON.stringify(other)),
+      /only create the ReloadClass default/,
+    );
   },
 );

@@ -35,6 +35,16 @@ test('the CRDs have selectable fields, except on Kubernetes 1.30', async () => {
   assert.doesNotMatch(await renderFor('1.30.9'), /selectableFields|- jsonPath: /);
 });
 
+test('no budget of ours keeps a crashing pod from being evicted', async () => {
+  const budgets = parseAllDocuments(await render('externalConfig.enabled=true')).filter(
+    (it) => it.get('kind') === 'PodDisruptionBudget',
+  );
+  assert.deepEqual(
+    budgets.map((it) => it.getIn(['spec', 'unhealthyPodEvictionPolicy'])),
+    ['AlwaysAllow', 'AlwaysAllow'],
+  );
+});
+
 test('an unknown value is refused by name', async () => {
   await assert.rejects(render('replica=3'), /additional properties 'replica' not allowed/);
 });

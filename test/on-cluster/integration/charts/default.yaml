@@ -86,6 +86,8 @@ metadata:
     helm.sh/chart: fleet-reload-0.2.0
 spec:
   minAvailable: 1
+  # A pod that crashes serves nobody, so it must not block a drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: fleet-reload
@@ -105,6 +107,8 @@ metadata:
     helm.sh/chart: fleet-reload-0.2.0
 spec:
   minAvailable: 1
+  # A pod that crashes serves nobody, so it must not block a drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: fleet-reload-webhook
@@ -272,6 +276,21 @@ rules:
   - apiGroups: [fleetreload.dev]
     resources: [reloadclasses]
     verbs: [get, list, watch]
+---
+# Source: fleet-reload/templates/default-class.yaml
+# The operator restores the class if somebody deletes it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: fleet-reload-class-restorer
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.2.0
+rules:
+  - { apiGroups: [fleetreload.dev], resources: [reloadclasses], verbs: [create] }
 ---
 # Source: fleet-reload/templates/protected.yaml
 # The chart does not bind this role. The operator binds it to itself in each namespace that has the fleetreload.dev/protect label.
@@ -454,6 +473,21 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-r
 subjects:
   - { kind: ServiceAccount, name: fleet-reload, namespace: fleet-reload-system }
   - { kind: ServiceAccount, name: fleet-reload-webhook, namespace: fleet-reload-system }
+---
+# Source: fleet-reload/templates/default-class.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: fleet-reload-class-restorer
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.2.0
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-reload-class-restorer }
+subjects:
+  - { kind: ServiceAccount, name: fleet-reload, namespace: fleet-reload-system }
 ---
 # Source: fleet-reload/templates/webhook.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1554,6 +1588,31 @@ spec:
       reason: Forbidden
       messageExpression: "'ReloadClass ' + variables.className + ' is binding in this namespace: only users who can update the Namespace can exclude a workload'"
 ---
+# Source: fleet-reload/templates/default-class.yaml
+# RBAC cannot limit a create to one name.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: fleet-reload-account-class
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.2.0
+spec:
+  # A rule that cannot be evaluated rejects the write. This condition skips the rules for all other users, even while an API server is starting.
+  failurePolicy: Fail
+  matchConditions:
+    - name: the-operator
+      expression: request.userInfo.username == 'system:serviceaccount:fleet-reload-system:fleet-reload'
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [fleetreload.dev], apiVersions: ["*"], operations: [CREATE], resources: [reloadclasses] }
+  validations:
+    - expression: request.name == 'default'
+      message: the operator can only create the ReloadClass default
+---
 # Source: fleet-reload/templates/injection.yaml
 # A refused template stays refused while the webhook is unavailable. Scaling the ReplicaSet to all replicas is allowed, because the Deployment may have no other pod.
 apiVersion: admissionregistration.k8s.io/v1
@@ -2043,6 +2102,21 @@ spec:
   policyName: fleet-reload-binding-class
   validationActions: [Deny]
 ---
+# Source: fleet-reload/templates/default-class.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: fleet-reload-account-class
+  labels:
+    app.kubernetes.io/name: fleet-reload
+    app.kubernetes.io/instance: fleet-reload
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: fleet-reload-0.2.0
+spec:
+  policyName: fleet-reload-account-class
+  validationActions: [Deny]
+---
 # Source: fleet-reload/templates/injection.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -2210,7 +2284,7 @@ metadata:
 ---
 # Source: fleet-reload/templates/default-class.yaml
 # This Job writes a changed value into the existing class. Helm could only delete the class and create it again, and policies would lack it meanwhile.
-# A rollback renders nothing, so it always runs the Job. Argo CD skips hooks for rollbacks.
+# A rollback renders nothing, so it always runs the Job. Argo CD runs it after each sync.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -2224,6 +2298,7 @@ metadata:
     helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: post-rollback
+    argocd.argoproj.io/hook: PostSync
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 ---
 # Source: fleet-reload/templates/tests/rollout.yaml
@@ -2451,9 +2526,11 @@ metadata:
     helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: post-rollback
+    argocd.argoproj.io/hook: PostSync
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 rules:
   - { apiGroups: [fleetreload.dev], resources: [reloadclasses], resourceNames: [default], verbs: [get, patch] }
+  - { apiGroups: [fleetreload.dev], resources: [reloadclasses], verbs: [create] }
 ---
 # Source: fleet-reload/templates/uninstalled.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -2489,6 +2566,7 @@ metadata:
     helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: post-rollback
+    argocd.argoproj.io/hook: PostSync
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: fleet-reload-class }
 subjects:
@@ -2677,6 +2755,7 @@ metadata:
     helm.sh/chart: fleet-reload-0.2.0
   annotations:
     helm.sh/hook: post-rollback
+    argocd.argoproj.io/hook: PostSync
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-weight: "1"
     helm.sh/hook-output-log-policy: hook-failed
@@ -2701,7 +2780,7 @@ spec:
         - name: update
           image: localhost/fleet-reload-operator:dev
           imagePullPolicy: IfNotPresent
-          command: [/usr/bin/node, --input-type=module, --eval, "// Runs as a Helm hook. It writes changes of the value defaultClass.spec into the existing class, and\n// keeps people's edits of the other fields. SPEC is that value, as JSON.\nimport { readFileSync } from 'node:fs';\nimport { isDeepStrictEqual } from 'node:util';\n\n/** This annotation has the value that the chart gave last. */\nconst GIVEN = 'fleetreload.dev/chart-spec';\nconst MERGED = { gates: {}, preflight: {} };\n\nconst { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, SPEC } = process.env;\nconst server = `https://$${KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$$\u0026]')}:$${KUBERNETES_SERVICE_PORT}`;\nconst url = `$${server}/apis/fleetreload.dev/v1alpha1/reloadclasses/default`;\nconst authorization = `Bearer $${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8')}`;\n\nconst wanted = JSON.parse(SPEC) ?? {};\nconst live = await request('');\nif (live !== null) {\n  const recorded = live.metadata.annotations?.[GIVEN];\n  const given = recorded === undefined ? findGiven(live) : JSON.parse(recorded);\n  await request('?fieldManager=helm-default-class\u0026fieldValidation=Strict', {\n    metadata: { annotations: { [GIVEN]: SPEC } },\n    // A gate or check that a person has added stays, also if the value no longer has any.\n    spec: diff({ ...MERGED, ...given }, { ...MERGED, ...wanted }),\n  });\n}\n\n/** A merge patch with only the fields that differ. */\nfunction diff(before, after) {\n  const isMap = (value) =\u003e typeof value === 'object' \u0026\u0026 value !== null \u0026\u0026 !Array.isArray(value);\n  const changed = Object.keys({ ...before, ...after }).filter(\n    (key) =\u003e !isDeepStrictEqual(before[key], after[key]),\n  );\n  return Object.fromEntries(\n    changed.map((key) =\u003e {\n      const areMaps = isMap(before[key]) \u0026\u0026 isMap(after[key]);\n      return [key, areMaps ? diff(before[key], after[key]) : (after[key] ?? null)];\n    }),\n  );\n}\n\n/**\n * For a class without the annotation. If Helm made it, each field that nobody else has written is\n * as the chart gave it. Any other field counts as given already, so that it stays.\n */\nfunction findGiven({ metadata: { managedFields = [] }, spec = {} }) {\n  const others = managedFields.filter(({ manager }) =\u003e !manager.startsWith('helm'));\n  const isHelms = (field) =\u003e\n    others.length \u003c managedFields.length \u0026\u0026\n    !others.some(({ fieldsV1 }) =\u003e fieldsV1?.['f:spec']?.[`f:$${field}`]);\n  return Object.fromEntries(\n    Object.keys(spec).map((field) =\u003e [field, isHelms(field) ? spec[field] : wanted[field]]),\n  );\n}\n\n/** Reads the class, or patches it. Returns null if somebody has deleted it. */\nasync function request(query, patch) {\n  const answer = await fetch(url + query, {\n    headers: { authorization, 'content-type': 'application/merge-patch+json' },\n    ...(patch \u0026\u0026 { method: 'PATCH', body: JSON.stringify(patch) }),\n  });\n  if (answer.status === 404) return null;\n  const body = await answer.json();\n  if (answer.ok) return body;\n  console.log(`The class is unchanged: correct the value defaultClass.spec. $${body.message}`);\n  process.exit(1);\n}\n"]
+          command: [/usr/bin/node, --input-type=module, --eval, "// Runs as a Helm hook. It writes changes of the value defaultClass.spec into the existing class, and\n// keeps people's edits of the other fields. It creates a missing class, as in Argo CD's first sync.\n// SPEC is that value, as JSON.\nimport { readFileSync } from 'node:fs';\nimport { isDeepStrictEqual } from 'node:util';\n\n/** This annotation has the value that the chart gave last. */\nconst GIVEN = 'fleetreload.dev/chart-spec';\nconst MERGED = { gates: {}, preflight: {} };\n\nconst { KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, SPEC } = process.env;\nconst server = `https://$${KUBERNETES_SERVICE_HOST.replace(/.*:.*/, '[$$\u0026]')}:$${KUBERNETES_SERVICE_PORT}`;\nconst url = `$${server}/apis/fleetreload.dev/v1alpha1/reloadclasses`;\nconst authorization = `Bearer $${readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8')}`;\n\nconst wanted = JSON.parse(SPEC) ?? {};\nconst OPTIONS = '?fieldManager=helm-default-class\u0026fieldValidation=Strict';\nconst live = await request('GET', '/default');\nif (live === null)\n  await request('POST', OPTIONS, {\n    apiVersion: 'fleetreload.dev/v1alpha1',\n    kind: 'ReloadClass',\n    metadata: { name: 'default', annotations: { [GIVEN]: SPEC } },\n    spec: wanted,\n  });\nelse {\n  const recorded = live.metadata.annotations?.[GIVEN];\n  const given = recorded === undefined ? findGiven(live) : JSON.parse(recorded);\n  await request('PATCH', `/default$${OPTIONS}`, {\n    metadata: { annotations: { [GIVEN]: SPEC } },\n    // A gate or check that a person has added stays, also if the value no longer has any.\n    spec: diff({ ...MERGED, ...given }, { ...MERGED, ...wanted }),\n  });\n}\n\n/** A merge patch with only the fields that differ. */\nfunction diff(before, after) {\n  const isMap = (value) =\u003e typeof value === 'object' \u0026\u0026 value !== null \u0026\u0026 !Array.isArray(value);\n  const changed = Object.keys({ ...before, ...after }).filter(\n    (key) =\u003e !isDeepStrictEqual(before[key], after[key]),\n  );\n  return Object.fromEntries(\n    changed.map((key) =\u003e {\n      const areMaps = isMap(before[key]) \u0026\u0026 isMap(after[key]);\n      return [key, areMaps ? diff(before[key], after[key]) : (after[key] ?? null)];\n    }),\n  );\n}\n\n/**\n * For a class without the annotation. If Helm made it, each field that nobody else has written is\n * as the chart gave it. Any other field counts as given already, so that it stays.\n */\nfunction findGiven({ metadata: { managedFields = [] }, spec = {} }) {\n  const others = managedFields.filter(({ manager }) =\u003e !manager.startsWith('helm'));\n  const isHelms = (field) =\u003e\n    others.length \u003c managedFields.length \u0026\u0026\n    !others.some(({ fieldsV1 }) =\u003e fieldsV1?.['f:spec']?.[`f:$${field}`]);\n  return Object.fromEntries(\n    Object.keys(spec).map((field) =\u003e [field, isHelms(field) ? spec[field] : wanted[field]]),\n  );\n}\n\n/** Returns null if the class does not exist. */\nasync function request(method, path, sent) {\n  const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';\n  const answer = await fetch(url + path, {\n    method,\n    headers: { authorization, 'content-type': type },\n    ...(sent \u0026\u0026 { body: JSON.stringify(sent) }),\n  });\n  if (answer.status === 404) return null;\n  const body = await answer.json();\n  if (answer.ok) return body;\n  console.log(`The class is unchanged: correct the value defaultClass.spec. $${body.message}`);\n  process.exit(1);\n}\n"]
           env:
             - { name: SPEC, value: "{\"releaseBudget\":\"4m30s\"}" }
             - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
@@ -2773,6 +2852,7 @@ metadata:
   annotations:
     helm.sh/hook: post-install,post-upgrade
     helm.sh/hook-delete-policy: hook-failed
+    argocd.argoproj.io/hook: Skip
     argocd.argoproj.io/sync-options: Delete=false
     fleetreload.dev/chart-spec: "{\"releaseBudget\":\"4m30s\"}"
 spec: {"releaseBudget":"4m30s"}
