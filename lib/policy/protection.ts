@@ -10,6 +10,7 @@ import { EMPTY_SHAPE, readConfigShape } from '../delivery/config-shape.ts';
 import type { DeliveryFields } from '../delivery/delivery-fields.ts';
 import type { KubeObject, Metadata } from '../kube/client.ts';
 import { cut } from '../text/cut.ts';
+import { readWorkloadMarks } from '../workloads/argo-cd-marks.ts';
 import {
   BINDING_CLASS_LABEL,
   boundLabels,
@@ -55,6 +56,7 @@ export function readProtectable(
       metadata.annotations?.[PROTECT_LABEL] === 'false' || labels[INJECT_LABEL] === 'false',
     isDeleted: metadata.deletionTimestamp !== undefined,
     className: classIn(metadata),
+    argoCd: readWorkloadMarks(kind, metadata),
     shape: shouldAnalyse ? readConfigShape(spec?.template, metadata.annotations) : EMPTY_SHAPE,
   };
 }

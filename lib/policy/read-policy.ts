@@ -20,6 +20,7 @@ import { describeIssues, pickFields } from '../text/json.ts';
 import { Problem } from '../text/problem.ts';
 import { GENERATED_LABEL } from '../workloads/pod-marks.ts';
 import { conditionsIn } from '../workloads/selector.ts';
+import { readJoined } from './join-application.ts';
 
 /**
  * A parsed policy, or the reason why it cannot be parsed. A newer version may have written it, for
@@ -259,9 +260,11 @@ export const CACHED_METADATA = [
  */
 export function stripPolicy(policy: ReloadPolicy): ReloadPolicy {
   const { name, ownerReferences } = policy.metadata;
+  const joined = readJoined(policy);
   const generated = isGenerated(policy) && {
-    labels: { [GENERATED_LABEL]: name },
     ownerReferences: ownerReferences?.slice(0, 1),
+    ...joined,
+    labels: { ...joined?.labels, [GENERATED_LABEL]: name },
   };
   return {
     ...policy,

@@ -4,12 +4,13 @@
  * cluster start a run, and a run that fails is repeated.
  *
  * This file decides nothing. The table in lib/policy/plan-generated-policies.ts says when a policy
- * is created, changed or deleted.
+ * is created, changed or deleted. lib/policy/join-application.ts says when Argo CD sees it.
  */
 
 import { POLICIES, pathIn, policiesAt } from '../../lib/kube/client.ts';
 import { isKube } from '../../lib/kube/errors.ts';
 import { createQueue, SLOW_TURNS } from '../../lib/kube/queue.ts';
+import { type JoinWrite, planJoins } from '../../lib/policy/join-application.ts';
 import {
   type PolicyWrite,
   planGeneratedPolicies,
@@ -54,11 +55,8 @@ export function createPolicyGenerator(context: GeneratorContext) {
   };
 
   async function updateNamespace(namespace: string): Promise<void> {
-    if (!canProtect(namespace, context) || context.isOff(namespace)) return;
-    if (context.isAnalysisPending(namespace)) return;
-    const { retryAt, ...state } = await observeProtection(namespace, context);
-    if (retryAt !== null) queue.addAfter(namespace, retryAt - context.now());
-    const writes = planGeneratedPolicies(state);
+    if (!canProtect(namespace, context) || context.isAnalysisPending(namespace)) return;
+    const writes = await planWrites(namespace);
     // One refused write does not stop the others.
     const errors: unknown[] = [];
     for (const write of writes) {
@@ -73,6 +71,14 @@ export function createPolicyGenerator(context: GeneratorContext) {
     }
     failingNamespaces.delete(namespace);
   }
+
+  async function planWrites(namespace: string): Promise<readonly (PolicyWrite | JoinWrite)[]> {
+    // A namespace that is switched off must hold no Application.
+    if (context.isOff(namespace)) return planJoins(policiesIn(policies.list(namespace)), []);
+    const { retryAt, ...state } = await observeProtection(namespace, context);
+    if (retryAt !== null) queue.addAfter(namespace, retryAt - context.now());
+    return [...planJoins(state.policies, workloadsIn(namespace)), ...planGeneratedPolicies(state)];
+  }
 }
 
 /** Such an error needs no retry, because the watch's next event starts another run. */
@@ -82,7 +88,7 @@ function isWatchBehind(error: unknown): boolean {
 
 async function writePolicy(
   namespace: string,
-  write: PolicyWrite,
+  write: PolicyWrite | JoinWrite,
   { kube, log }: GeneratorContext,
 ): Promise<void> {
   if (write.kind === 'create') {
@@ -93,6 +99,8 @@ async function writePolicy(
   const { name, uid } = write.policy.metadata;
   const path = policiesAt(namespace, name);
   if (write.kind === 'delete') await kube.remove(path, { preconditions: { uid } });
-  else await kube.patch(path, { metadata: { uid }, spec: write.spec }, 'merge');
+  else if (write.kind === 'patch')
+    await kube.patch(path, { metadata: { uid }, spec: write.spec }, 'merge');
+  else await kube.patch(path, { metadata: { ...write.metadata, uid } }, 'merge');
   log.info({ namespace, policy: name, action: write.kind }, 'a generated policy was updated');
 }

@@ -6,6 +6,7 @@ import { hasLeft } from '../../../lib/inject/claim.ts';
 import { keyOf, namespaceOf } from '../../../lib/kube/cache.ts';
 import { type KubeObject, POLICIES, RELOADS, REQUESTS } from '../../../lib/kube/client.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { holdsPipelines } from '../../../lib/policy/join-application.ts';
 import { stripReload } from '../../../lib/policy/policy-reloads.ts';
 import { isInRollout } from '../../../lib/policy/protection.ts';
 import {
@@ -16,6 +17,7 @@ import {
   policyIn,
   readPolicy,
 } from '../../../lib/policy/read-policy.ts';
+import { createClassRestorer } from '../../act/restore-class.ts';
 import { stripRequest } from '../../observe/policies/actions-and-requests.ts';
 import type { WatchedNamespace } from './watch-namespaces.ts';
 import { type Analysis, isSame, type WatchTools } from './watch-tools.ts';
@@ -50,9 +52,15 @@ export function watchPolicies(
   namespaces: WatchCache<WatchedNamespace>,
 ) {
   const { log, listener, reflectors, concerned, intern, inScopes } = tools;
+  const restorer = createClassRestorer(tools);
   const classes: WatchCache<ClassEntry> = reflectors.watch({
     ...CLASS_WATCH,
-    onChange: ({ key }) => {
+    strip: (raw: KubeObject) => {
+      restorer.remember(raw);
+      return CLASS_WATCH.strip(raw);
+    },
+    onChange: ({ kind, key }) => {
+      if (kind === 'removed') restorer.onRemoved(key);
       const members = concerned.matching(
         undefined,
         ({ metadata }) => namespaces.get(metadata.namespace)?.fleet.name === key,
@@ -117,14 +125,15 @@ export function watchPolicies(
  */
 function protectionInputOf(entry: PolicyEntry): string {
   if (entry.kind !== 'policy') return '';
-  const { generation, ownerReferences } = entry.policy.metadata;
+  const { generation, ownerReferences, labels, annotations } = entry.policy.metadata;
   const { deliveries, sourceRevision, stableRevision, memory } = entry.policy.status ?? {};
   const rollout = [
     hasLeft(entry.policy),
     isInRollout(entry.policy),
     sourceRevision === stableRevision,
   ];
-  return JSON.stringify([generation, ownerReferences?.[0]?.uid, deliveries, memory?.harm, rollout]);
+  const owner = [ownerReferences?.[0]?.uid, labels, annotations, holdsPipelines(entry.policy)];
+  return JSON.stringify([generation, owner, deliveries, memory?.harm, rollout]);
 }
 
 function mayNeedFewerCopies(before: PolicyEntry, after: PolicyEntry): boolean {
