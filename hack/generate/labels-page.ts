@@ -124,6 +124,10 @@ const INTERNAL: Entries = {
     'annotation of the ReloadClass `default`',
     'The Helm value `defaultClass.spec` as it was last written. An upgrade writes only the difference.',
   ],
+  'workload-uid': [
+    'annotation of a generated policy',
+    'Takes the place of its owner reference while [Argo CD counts it](../guides/pipelines.md#set-up-argo-cd).',
+  ],
   probe: ['label of a Lease in a dry run', 'Tests whether the API server reaches the webhook.'],
   record: [
     'annotation of `<source>-stable`',
