@@ -11,7 +11,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { GROUP } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { isGenerated } from '../inject/claim.ts';
-import type { OwnerReference } from '../kube/client.ts';
 import {
   type ArgoCdMarks,
   readMarks,
@@ -92,7 +91,7 @@ export function holdsPipelines({ status }: ReloadPolicy): boolean {
   return status?.conditions?.some((it) => isHolding(it.type) && it.status === 'True') ?? false;
 }
 
-type Joined = ArgoCdMarks & { readonly ownerReferences: readonly OwnerReference[] };
+type Joined = ArgoCdMarks & Pick<ReloadPolicy['metadata'], 'ownerReferences'>;
 
 /**
  * The metadata to cache of a policy that has joined, or undefined. It has the owner reference that
