@@ -158,6 +158,7 @@ const SHOWS_STATUS = [
   'lib/policy/explain.ts',
   'lib/policy/next-step.ts',
   'lib/policy/statements.ts',
+  'lib/policy/join-application.ts',
   'lib/policy/policy-status.ts',
   'lib/policy/protection.ts',
   'operator/act/record.ts',

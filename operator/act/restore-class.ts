@@ -1,7 +1,7 @@
 /**
  * Creates the ReloadClass `default` again if somebody deletes it. Without the class, every policy
- * that names it would hold its edits. The class comes back with its last spec, so a deletion removes
- * no approval and ends no `mode: Observe`.
+ * that names it would hold its edits. The class comes back with its last spec, so a deletion
+ * removes no approval and ends no `mode: Observe`.
  *
  * Each replica does this, because only a replica that was running knows that spec.
  */
