@@ -292,3 +292,16 @@ test('stable is read only once for a line that it explains', async () => {
   await measure();
   assert.equal(reads.filter((path) => path.includes('web-3')).length, afterFirstRound);
 });
+
+const CHATTER = times(300, (i) => [i / 100, 'read 12 bytes']);
+
+for (const [why, given, counts] of [
+  ['only the canary logs much more', {}, false],
+  ['stable is as busy', { peer: [[STARTED, 'started'], ...CHATTER] }, true],
+  ['the other lines are a stack trace', { before: times(300, () => [1, '  at main']) }, true],
+  ['it is an error about the config', { last: [6, TYPO] }, true],
+] satisfies [string, Given, boolean][])
+  test(`a complaint among many lines ${counts ? 'counts' : 'may be old'} if ${why}`, async () => {
+    const outcome = await createGate({ ...REPLACED, before: CHATTER, ...given }).measure();
+    assert.equal('finding' in outcome, counts);
+  });

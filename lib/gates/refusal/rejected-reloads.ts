@@ -36,6 +36,8 @@ const FAILURE_ROUNDS = 3;
 const ECHO_MS = 15_000;
 /** Stable is read from several times before the swap, because a busy log is read only in parts. */
 const LOOK_BACK_MS = [0, 60_000, 3_600_000];
+/** With this many times the lines of stable, and this many more, the edit has raised the log level. */
+const VERBOSE = { factor: 4, lines: 200 };
 const TIMEOUT_MS = 4_000;
 
 type Context = Pick<GateContext, 'kube' | 'podOf' | 'inTurn'>;
@@ -45,6 +47,7 @@ type CanaryLog = {
   readonly name: string;
   readonly container: string;
   readonly since: Millis;
+  readonly otherLines: number;
   readonly complaints: readonly (Complaint & LogLine)[];
 };
 type Found = {
@@ -151,8 +154,14 @@ async function searchCanary(search: Search, swap: Swap, explained: Set<string>) 
     const onStable = await Promise.all(controls.map((uid) => readOnStable(search, uid, swap, log)));
     // Many apps log some failure at each start. A replaced pod has no second try to rule that out.
     const isComparable = !swap.isReplaced || onStable.some(({ hasStart }) => hasStart);
+    // A higher level reveals old complaints. Not all programs mark their debug lines.
+    const usualLines = Math.max(0, ...onStable.map(({ otherLines }) => otherLines));
+    const isVerbose =
+      onStable.length > 0 && log.otherLines > VERBOSE.factor * usualLines + VERBOSE.lines;
+    const counts = (it: Complaint) =>
+      it.kind === 'config error' || (!isVerbose && (isComparable || isAboutConfig(it)));
     const first = findNewComplaint(
-      isComparable ? complaints : complaints.filter(isAboutConfig),
+      complaints.filter(counts),
       onStable.map((it) => it.complaints),
     );
     if (first !== undefined) return describeComplaint(search, swap, log, first);
@@ -188,8 +197,9 @@ async function readCanary(search: Search, swap: Swap): Promise<readonly CanaryLo
     at <= readAt + WINDOW_MS && (swap.isReplaced || !isAboutOldFiles(stamped, at - since));
   const readContainer = async (container: string) => {
     const lines = await readLinesSince(search, name, container, starts);
-    const complaints = (await findComplaints(search, lines)).filter(isBlamed);
-    return { name, container, since, complaints };
+    const all = await findComplaints(search, lines);
+    const otherLines = countEntries(lines) - all.length;
+    return { name, container, since, otherLines, complaints: all.filter(isBlamed) };
   };
   return await Promise.all((await listContainers(search, name)).map(readContainer));
 }
@@ -235,8 +245,14 @@ async function readOnStable(search: Search, uid: string, swap: Swap, canary: Can
   );
   return {
     hasStart: lines.slice(0, 1).every(isAtBoot),
+    otherLines: countEntries(lines.filter((it) => isAtBoot(it) || it.at >= canary.since)),
     complaints: usual.map((it) => ({ ...it, isAtStart: isAtBoot(it) || isAtReload(it) })),
   };
+}
+
+/** An indented line belongs to the entry above it. */
+function countEntries(lines: readonly LogLine[]): number {
+  return lines.filter(({ stamped }) => /^\S/.test(withoutStamp(stamped))).length;
 }
 
 function findComplaints({ inTurn }: Search, lines: readonly LogLine[]) {
