@@ -54,6 +54,12 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   FleetUnusable: "Correct the namespace's label or the ReloadClass, as the message says.",
   RefusedElsewhere:
     'Fix the source, or retry the edit in the other policy. If only that app is fragile, `kubectl reload retry` on the waiting policy lets it go on alone.',
+  TryingEarlierFiles:
+    'No action is needed. [The first start on an edit](../guides/rollouts.md#the-first-start) has failed, and one pod is showing whether the edit is the cause. `kubectl logs POD --previous` has the error.',
+  AwaitingSecondStart:
+    'No action is needed. If [the next start](../guides/rollouts.md#the-first-start) fails too, the edit is rolled back.',
+  FirstStartFailed:
+    'The edit is the likely cause, and we may not replace a pod to [make sure](../guides/rollouts.md#the-first-start). If you see the mistake, fix the source. Otherwise delete the pod that the message names.',
   AwaitingScaleUp:
     'The workload is scaled to zero, so the policy is Healthy. To check the edit now, scale the workload up.',
   AwaitingNextStart:

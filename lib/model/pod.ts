@@ -65,6 +65,10 @@ export type TargetPod = {
   readonly endedAt: readonly Millis[];
   /** The app's last exit since the rollout began, if the pod reloads. Only messages use it. */
   readonly exit?: { readonly at: Millis; readonly message: string };
+  /** For a pod that reloads: a container that reads its files is down, after these starts. */
+  readonly crash?: { readonly starts: readonly Millis[]; readonly message: string };
+  /** Only for the pod of a `StartTrial`: it holds no known state, and would get a successor. */
+  readonly isReplaceable?: true;
   /** Absent if the pod has no probe that could fail late. */
   readonly probes?: ProbeTimes;
   /** For a pod that reloads: how long its startup probes let the app take to start. */

@@ -27,6 +27,7 @@ import { isReleased, listUnpassedTemplates } from '../../plan/releases/index.ts'
 import type { ObserveContext } from '../observe-context.ts';
 import { findHarm, isOnlyPinned } from '../workloads/observe-deliveries.ts';
 import { newestTemplates, templateOfPod, type Workloads } from '../workloads/observe-workloads.ts';
+import { withCrash } from './app-crash.ts';
 import { withAppReads } from './app-reads.ts';
 import { findHidingLoad } from './hidden-load.ts';
 import { withMissingKeys } from './missing-keys.ts';
@@ -166,7 +167,8 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
       revisionNameOf,
       namedContainer,
     );
-    const converted = withAppReads(unchecked, pod, report, findSidecar(pod));
+    const sidecar = findSidecar(pod);
+    const converted = withCrash(withAppReads(unchecked, pod, report, sidecar), pod, sidecar);
     return withLogLine(confirmsEarly ? withCommandProof(converted, confirms) : converted, pod);
   };
   return {
@@ -180,6 +182,8 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     situation: {
       pods: pods.map((pod) => {
         const converted = withOwner(convertPod(pod), pod);
+        if (pod.uid === progress?.started?.trial?.uid && isReplaceable(pod, input, harmOfRestart))
+          return { ...converted, isReplaceable: true };
         // While sidecars are added, a pod without one is judged like a pod without a pin.
         const followsKubelet = readsLive(policy, pod) && !(isAddingSidecars && converted.managed);
         return followsKubelet ? { ...converted, readsLive: true } : converted;
@@ -206,6 +210,12 @@ function createHarmLookup(policy: ReloadPolicy, context: ObserveContext) {
     if (!harms.has(key)) harms.set(key, findHarm(policy, workload, context));
     return harms.get(key) ?? null;
   };
+}
+
+function isReplaceable(pod: Pod, input: PodInput, harmOf: (workload: Workload) => Harm | null) {
+  const workload = pod.owner === null ? undefined : input.workloadOf(pod.owner.key);
+  if (workload === undefined || (input.harm ?? harmOf(workload)) !== null) return false;
+  return restartingPod(pod, input).pin.blocked === null;
 }
 
 /** A policy that only reloads has not asked for restarts, so harm blocks its leave. */

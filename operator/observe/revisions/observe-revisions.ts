@@ -31,6 +31,7 @@ import {
   observeRequests,
   observeUndoneChanges,
   wantedByCatchUp,
+  wantedByTrial,
   wantedByWorkloads,
 } from './wanted-revisions.ts';
 
@@ -60,7 +61,14 @@ async function loadRevisions(listed: Listed, read: Reading, context: ObserveCont
   const forWorkloads = wantedByWorkloads(policy, workloads, reloads, context);
   const { takenBack, wanted: forUndone } = observeUndoneChanges(policy, reloads, read);
   const forCatchUp = wantedByCatchUp(policy, reloads, read);
-  const wanted = new Map([...forRequests, ...forUndone, ...forCatchUp, ...forWorkloads]);
+  const forTrial = wantedByTrial(policy, workloads, reloads);
+  const wanted = new Map([
+    ...forRequests,
+    ...forUndone,
+    ...forCatchUp,
+    ...forWorkloads,
+    ...forTrial,
+  ]);
   const loaded = await loadContents(policy, read, wanted, context);
 
   // If a source was added or removed, `regroup` rebuilds the revisions under new names.

@@ -1,17 +1,22 @@
 /**
  * Lists the earlier revisions that a reconcile has to load: the target of an undo, those around an
- * undone change, the one before an adopted change, and those that pods still run. contents.ts loads
- * them.
+ * undone change, the one before an adopted change, the fallbacks of a failed start, and those that
+ * pods still run. contents.ts loads them.
  */
 
 import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { alwaysReplacesPods } from '../../../lib/inject/claim.ts';
 import type { Revision } from '../../../lib/model/situation.ts';
 import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
-import { rememberedIn } from '../../../lib/policy/policy-status.ts';
+import { progressOf, rememberedIn } from '../../../lib/policy/policy-status.ts';
 import { findUndoTarget, withStableSecrets } from '../../../lib/policy/undo-target.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
+import { isTrialOpen } from '../../plan/pods/index.ts';
+import { listFallbacks } from '../../plan/state/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { addressesIn } from '../pods/selected-pods.ts';
 import { nextRequests, readRevisionRequests } from '../policies/actions-and-requests.ts';
@@ -79,6 +84,38 @@ export function wantedByCatchUp(
   const sources = keptRevisions(policy, reloads).get(name);
   const hasSameSecrets = sources !== undefined && withStableSecrets(policy, sources).name === name;
   return new Map(hasSameSecrets ? [[name, sources]] : []);
+}
+
+/** The fallbacks of stable, while a pod may need them: see operator/plan/steps/first-start.ts. */
+export function wantedByTrial(
+  policy: ReloadPolicy,
+  { selected }: Workloads,
+  reloads: readonly Reload[],
+): Wanted {
+  const hasExited = ({ readySince, containers, initializing }: Pod) =>
+    readySince === undefined &&
+    (initializing !== undefined || containers.some((it) => it.lastExit));
+  const mayNeedThem = isTrialOpen(rememberedIn(policy.status)) || selected.some(hasExited);
+  return mayNeedThem && !alwaysReplacesPods(policy) ? findFallbacks(policy, reloads) : new Map();
+}
+
+/** The kept fallbacks that have the sources of stable, and its values of Secrets. */
+export function findFallbacks(policy: ReloadPolicy, reloads: readonly Reload[]): Wanted {
+  const progress = progressOf(policy.status);
+  const fallbacks = progress === null ? [] : listFallbacks(progress);
+  if (fallbacks.length === 0) return new Map();
+  const kept = keptRevisions(policy, reloads);
+  const listKeys = (sources: readonly SourceRef[] = []) =>
+    sources.map(keyOfSource).toSorted().join();
+  const stableKeys = listKeys(kept.get(progress?.stable ?? ''));
+  return new Map(
+    [...kept].filter(
+      ([name, sources]) =>
+        fallbacks.some(({ revision }) => revision === name) &&
+        listKeys(sources) === stableKeys &&
+        withStableSecrets(policy, sources).name === name,
+    ),
+  );
 }
 
 /**

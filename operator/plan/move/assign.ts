@@ -33,6 +33,7 @@ import {
   nextAttempt,
   retryWaitsUntil,
   startingUntil,
+  triedRevision,
 } from '../pods/index.ts';
 import { currentRestart, type View } from '../state/index.ts';
 import { hasSlot } from '../waves/index.ts';
@@ -60,7 +61,7 @@ export function assignRevisions(view: View): readonly Assignment[] {
   const reached = view.reached.filter((pod) => mayBeAssigned(view, pod, candidate));
   const inWave = new Set(view.reached);
   const pods = view.pods.filter((pod) =>
-    mayBeAssigned(view, pod, inWave.has(pod) ? candidate : stable),
+    mayBeAssigned(view, pod, inWave.has(pod) ? candidate : (triedRevision(view, pod) ?? stable)),
   );
   const admission = admitPods(view, reached);
   // The pods take budget in turn, so their order must be the same in each reconcile.
@@ -70,8 +71,10 @@ export function assignRevisions(view: View): readonly Assignment[] {
   });
 }
 
-/** A pod goes back in a rollback, and in a rollout to a recent stable target. */
+/** A pod goes back in a rollback, in a trial, and in a rollout to a recent stable target. */
 function markGoingBack(view: View, pod: TargetPod, assignment: Assignment): Assignment {
+  // `handle.check` cannot run in a container that is down, and these files have passed it before.
+  if (view.state.started?.trial?.uid === pod.uid) return { ...assignment, isGoingBack: true };
   const isGoingBack =
     assignment.revision === view.stable
       ? pod.phase === 'running' && pod.running?.revision !== view.stable && hasToGoBack(view, pod)
@@ -91,6 +94,10 @@ function assignPod(view: View, pod: TargetPod, admission: Admission): Assignment
   if (!managed || role === 'ignored' || pod.isLost) return null;
   // We do not know yet what the pod runs.
   if (link.kind === 'unreported') return null;
+
+  // The pod is down, so it needs no budget: see steps/first-start.ts.
+  const tried = triedRevision(view, pod);
+  if (tried !== null) return createAssignment(view, pod, tried);
 
   // In some workloads, each new pod starts on the candidate whatever the wave: see next-start.ts.
   if (candidate !== null && pod.phase === 'booting' && doAllStartOnCandidate(view))
@@ -200,6 +207,7 @@ function findSentBack(view: View, pods: readonly TargetPod[]): readonly TargetPo
       isStarted(pod) &&
       pod.link.kind === 'connected' &&
       pod.role !== 'ignored' &&
+      triedRevision(view, pod) === null &&
       hasToGoBack(view, pod) &&
       startingUntil(view, pod) === null &&
       needsSending(pod, createAssignment(view, pod, stable)),

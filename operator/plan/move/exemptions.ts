@@ -21,6 +21,7 @@ import type {
   Starts,
 } from '../../../lib/model/starts.ts';
 import { earliest, earliestAfter } from '../../../lib/model/words.ts';
+import { isTrialOpen } from '../pods/index.ts';
 import { currentRestart, liveRevision, loadState } from '../state/index.ts';
 
 /** A registry may be down for a moment. */
@@ -173,6 +174,8 @@ function findCrashingPod({ pods }: StartingWorkload, input: ExemptionInput): Sym
   // If the sources still have a failed edit, the pod may be in its back-off from that edit. A pod
   // without the sidecar would read the edit, too.
   if (isFailedEditLive(input)) return null;
+  // The edit is suspected first. Its trial needs the sidecar.
+  if (isTrialOpen(progress)) return null;
   const failed = managed.find(hasFailedToStart);
   if (failed === undefined) return null;
   const revisions = { stable: progress.stable, live: liveRevision(input.source) };

@@ -38,6 +38,7 @@ import { doAllStartOnCandidate, slotsLeft } from './new-pods.ts';
 import { startsOnByTemplate } from './new-release-pods.ts';
 import { replaceForReleases } from './release.ts';
 import { harmedUnpinnedPod, isReplacedInVain, podToTestWebhook } from './replace-unpinned.ts';
+import { replaceTrialPod } from './trial-pod.ts';
 
 /**
  * After a leader change, pods that got a slot from the previous leader may still appear for this
@@ -88,7 +89,7 @@ function chooseReplacements(
 ): readonly Replacement[] {
   const forReleases = replaceForReleases(view);
   const lost = currentHold(view) === null ? deleteLostPods(view) : [];
-  if (!view.replacesPods) return [...lost, ...forReleases];
+  if (!view.replacesPods) return [...lost, ...forReleases, ...replaceTrialPod(view)];
 
   // Pods that are coming anyway take slots, too. With 3 slots and 1 missing pod, 2 pods are due.
   // But a StatefulSet that is waiting at a failing pod creates none, and that pod needs a slot.

@@ -7,6 +7,7 @@
  *   starting.ts). Repeats do not use up `retries`.
  * - `7.r1`: the first try in its rollback.
  * - `7.u1`: the first try after the candidate has failed to cure the pod (see still-failing.ts).
+ * - `7.s1700000000.1`: the first try in the stage of a trial that began at that second.
  *
  * A pod's `asked` is the attempt that it has yet to answer, and `refused` the last one that failed.
  */
@@ -123,8 +124,11 @@ function hasCrashedOnCandidate({ candidate, rollout, policy }: Snapshot, pod: Ta
   return exits.length > policy.restarts && !wasUnhealthyBefore(pod, since);
 }
 
-/** The part of an attempt before its count: `7.` in a rollout, `7.r` in a rollback, or `7.u`. */
-function attemptSeries({ rollout }: Snapshot, { name }: TargetPod): string {
+/** The part of an attempt before its count: such as `7.` in a rollout, or `7.r` in a rollback. */
+function attemptSeries({ rollout, state }: Snapshot, { uid, name }: TargetPod): string {
+  // The pod may have had the same files in this rollout, and a sidecar repeats no attempt.
+  const trial = state.started?.trial;
+  if (trial?.uid === uid) return `${rollout.number}.s${Math.floor(trial.at / 1000)}.`;
   if (wasGivenUp(rollout)) return `${rollout.number}.r`;
   return `${rollout.number}.${rollout.stillFailing.includes(name) ? 'u' : ''}`;
 }

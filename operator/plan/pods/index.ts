@@ -1,6 +1,12 @@
 /** What does each pod run, and is it healthy? */
 
-export { provesStartAt } from './app-starts.ts';
+export {
+  findTrialPod,
+  isTrialOpen,
+  provesStartAt,
+  settledAt,
+  triedRevision,
+} from './app-starts.ts';
 export {
   awaitsLogin,
   createAssignment,

@@ -23,6 +23,7 @@ export {
   revisionsOfPresentSpecs,
   wasStable,
 } from './earlier-targets.ts';
+export { listFallbacks } from './fallbacks.ts';
 export {
   addToQuarantine,
   cutFailure,

@@ -34,6 +34,7 @@ import {
   type View,
 } from '../state/index.ts';
 import { reportIdle } from './between-rollouts.ts';
+import { sayTrial } from './first-start.ts';
 
 /** Drops what the last plan has derived, because it may no longer be true. */
 export function withoutDerived(progress: Progress): Progress {
@@ -45,6 +46,7 @@ export function withoutDerived(progress: Progress): Progress {
 export function deriveReasons(view: View): readonly Reason[] {
   const restart = currentRestart(view.rollout);
   return joinReasons(
+    sayTrial(view),
     view.state.reasons,
     // A step reports only what it did. The same status must also tell of a newer edit that is
     // waiting or held, and of old pods that still serve.

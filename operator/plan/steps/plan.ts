@@ -61,13 +61,14 @@ import { acknowledgeAction } from './actions.ts';
 import { awaitReturn } from './await-return.ts';
 import { reportIdle } from './between-rollouts.ts';
 import { deriveReasons, withoutDerived } from './derived-reasons.ts';
-import { recordStarts, startTimes } from './first-start.ts';
+import { followFirstStart, trialTimes } from './first-start.ts';
 import { recordForFleet } from './fleet-record.ts';
 import { followsHandleAt } from './follow-handle.ts';
 import { followTarget, interruptsRollbackAt } from './follow-target.ts';
 import { judgeHiddenEdit, listHoldingReasons, withLiveVerdict } from './judge-sources.ts';
 import { adoptForNewWorkload } from './new-workload.ts';
 import { observeEdits } from './observe-edits.ts';
+import { recordStarts, startTimes } from './record-starts.ts';
 import { takeRequest } from './requests.ts';
 import { completeLeave } from './restarts.ts';
 import { resumeAfterOff } from './resume-after-off.ts';
@@ -201,7 +202,8 @@ function followPods(view: View): StepResult {
   const reconsidered = reconsiderFailure(view);
   if (reconsidered !== null) return { state: reconsidered, wakeAt: now };
   if (rollout.kind === 'Returning' && stable !== null) return awaitReturn(view, stable);
-  return reportIdle(view);
+  const tried = followFirstStart(view);
+  return tried === null ? reportIdle(view) : { state: tried, wakeAt: now };
 }
 
 /** The times at which a step may be due without an event. */
@@ -226,6 +228,7 @@ function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | nul
     // The candidate has ended an outage for long enough to skip its bake.
     cureProvedAt(view, gates),
     ...startTimes(view),
+    ...trialTimes(view),
   ];
 }
 

@@ -17,7 +17,9 @@ import { isMidReload, podsThatSkipStable, settleDeadlines, whyReloadsWait } from
 import {
   countedRevision,
   describeWait,
+  findTrialPod,
   isCutOff,
+  isTrialOpen,
   reloadsInPlace,
   startedPods,
 } from '../pods/index.ts';
@@ -70,6 +72,8 @@ function whyBehind(view: View, pod: TargetPod, mayReload: boolean): string | nul
   // A sidecar that is cut off from the operator copies the live sources by itself.
   // protection-gaps.ts reports that.
   if (isCutOff(view, pod)) return null;
+  // first-start.ts reports the pod of a trial.
+  if (isTrialOpen(view.state) && findTrialPod(view) === pod) return null;
   if (link.kind === 'away') return `${name} is away`;
   if (describeWait(view, pod) !== null) return `${name} is starting`;
   if (isMidReload(view, pod)) return null;

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import type { Reload, ReloadStatus } from '../../../crds/reload.ts';
 import type { ReloadPolicyStatus } from '../../../crds/reload-policy-status.ts';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
-import { aPolicy, aReload, aShop, NOW } from './testing/a-shop.ts';
+import { aPolicy, aReload, aShop, madeOf, NOW, nameOf } from './testing/a-shop.ts';
 
 const idle = { ...INITIAL_PROGRESS, rollout: 99, stable: 'r1', outcome: 'Succeeded' } as const;
 const createdOn = (day: number) => ({
@@ -91,4 +91,30 @@ test('a Reload that is already terminating is not deleted again', async () => {
   const shop = aShop([held, ended('web-2', 2)]);
   await shop.pass(aPolicy({}, 0), idle, { progress: idle });
   assert.deepEqual(shop.writes, ['remove web-2']);
+});
+
+test('the fallbacks of an edit keep their records, and so their copies, until a pod has started on it', async () => {
+  const digests = ['a', 'b', 'c', 'd', 'e'].map((it) => it.repeat(64));
+  const [a = '', , , d = '', e = ''] = digests.map(nameOf);
+  const edits = digests.slice(1).map((digest, i) => {
+    const from = digests[i] ?? '';
+    const spec = { revision: nameOf(digest), sources: madeOf(digest) };
+    const origin = { from: nameOf(from), fromSources: madeOf(from) };
+    return aReload(
+      `web-${i + 1}`,
+      { ...spec, ...origin },
+      { outcome: 'Succeeded' },
+      createdOn(i + 1),
+    );
+  });
+  const startedOn = (revision: string): ReloadPolicyStatus => ({
+    rollout: 4,
+    stableRevision: e,
+    revisions: [{ name: e, sources: madeOf('e'.repeat(64)) }],
+    memory: {
+      progress: { started: { stable: { revision } }, earlier: [{ revision: d, leftAt: NOW }] },
+    },
+  });
+  assert.deepEqual(await remainingReloads(edits, 0, startedOn(a)), ['web-1', 'web-4']);
+  assert.deepEqual(await remainingReloads(edits, 0, startedOn(e)), []);
 });

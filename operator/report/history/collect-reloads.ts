@@ -5,12 +5,13 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { reloadsAt } from '../../../lib/kube/client.ts';
 import { byAge, reloadsOf } from '../../../lib/policy/policy-reloads.ts';
 import type { Observed } from '../../observe/observe.ts';
+import { findFallbacks } from '../../observe/revisions/wanted-revisions.ts';
 import type { ReportContext } from '../report-context.ts';
 
 /**
  * Deletes the oldest ended Reloads beyond `revisionHistoryLimit`, in each `historyGroup`. A Reload
  * stays while a pod runs its revision. It also stays while the revision is quarantined, because it
- * explains the failure.
+ * explains the failure. And one Reload stays for each fallback of stable, so that its copies do.
  */
 export async function collectReloads(
   observed: Observed,
@@ -36,7 +37,13 @@ export async function collectReloads(
   );
   // The policy's status lists the sources of these two revisions, so they do not need their Reload.
   const currentRevisions = [policy.status?.stableRevision, policy.status?.candidateRevision];
-  for (const { metadata, spec } of overLimit) {
+  const newestFirst = ended.toSorted((a, b) => byAge(b, a));
+  const ofFallbacks = [...findFallbacks(policy, ended).keys()].map((name) =>
+    newestFirst.find(({ spec }) => spec.revision === name || spec.from === name),
+  );
+  for (const reload of overLimit) {
+    const { metadata, spec } = reload;
+    if (ofFallbacks.includes(reload)) continue;
     if (running.has(spec.revision) && !currentRevisions.includes(spec.revision)) continue;
     await context.kube.remove(reloadsAt(namespace, metadata.name));
     context.cache.reloads.written.delete(metadata.uid);

@@ -1,7 +1,7 @@
 /** Runs a .txt scenario against the planner. README.md explains the verbs and the output. */
 
 import { sayReasons } from '../../../lib/model/reasons.ts';
-import type { Plan, TargetPod } from '../../../lib/model/situation.ts';
+import type { Plan, RevisionDigests, Situation, TargetPod } from '../../../lib/model/situation.ts';
 import type { Obstacle } from '../../../lib/protocol/protocol.ts';
 import {
   aCluster,
@@ -14,6 +14,7 @@ import {
   reportServing,
   setReadinessProbes,
 } from '../fake-cluster/index.ts';
+import { anOwner } from '../fake-cluster/scripted-pods.ts';
 import { createBlast } from './blast.ts';
 import { gateOf, measurementOf, policyOf, requestOf } from './settings.ts';
 import { gateLines, measureLine, quarantineLines, waveLines } from './shown.ts';
@@ -23,6 +24,7 @@ export function retell(script: string): string {
   let fake = aCluster(0);
   let podsBeforeTakeover = new Map<string, TargetPod>();
   const blast = createBlast();
+  const digests = new Map<string, RevisionDigests>();
   let lastPlan: Pick<Plan, 'measure' | 'gates'> = { measure: null, gates: [] };
   const lines = script.split('\n').filter((line) => !line.startsWith('  '));
   return lines
@@ -171,6 +173,25 @@ export function retell(script: string): string {
       case 'restart':
         restartApp(name);
         return [];
+      case 'crash':
+        for (let i = 0; i < Number(rest || 1); i++) crashAtStart(name);
+        return [];
+      case 'unread':
+        for (const it of args) markUnread(it);
+        return [];
+      case 'stateless':
+        change(fake, name, { isReplaceable: true });
+        return [];
+      case 'kept':
+        for (const [revision = '', secrets = ''] of args.map((it) => it.split('=')))
+          digests.set(revision, { configMaps: revision, secrets, mountedSecrets: '' });
+        alsoObserve({ digests });
+        return [];
+      case 'spec': {
+        const templates = [{ name: `web-${name}`, spec: name, since: 0, hasPods: true }];
+        alsoObserve({ workloads: [{ ...anOwner(fake.scriptedPods.size), templates }] });
+        return [];
+      }
       case 'away':
         change(fake, name, { link: { kind: 'away', since: fake.now } });
         return [];
@@ -257,8 +278,34 @@ export function retell(script: string): string {
   }
 
   function restartApp(name: string): void {
-    const { startedAt = [] } = fake.scriptedPods.get(name) ?? {};
-    change(fake, name, { startedAt: [...startedAt, fake.now], endedAt: [] });
+    const { crash: _, ...pod } = fake.scriptedPods.get(name) as TargetPod;
+    fake.scriptedPods.set(name, { ...pod, startedAt: [...pod.startedAt, fake.now], endedAt: [] });
+  }
+
+  /** After a back-off of 10 s, the app starts and exits. */
+  function crashAtStart(name: string): void {
+    fake.now += 10_000;
+    const { startedAt, unreadySince } = fake.scriptedPods.get(name) as TargetPod;
+    const starts = [...startedAt, fake.now];
+    change(fake, name, {
+      phase: 'running',
+      ready: false,
+      unreadySince: unreadySince ?? fake.now,
+      startedAt: starts,
+      endedAt: [fake.now],
+      crash: { starts, message: 'container app ended with exit code 1' },
+    });
+  }
+
+  function markUnread(name: string): void {
+    const running = fake.scriptedPods.get(name)?.running;
+    const files = [{ file: 'configmaps/web/app.conf', state: 'Unread' }] as const;
+    if (running) change(fake, name, { running: { ...running, reads: { files, startOnly: [] } } });
+  }
+
+  function alsoObserve(facts: Partial<Situation>): void {
+    const { observe } = fake.driver;
+    fake.driver = { ...fake.driver, observe: (it) => ({ ...observe(it), ...facts }) };
   }
 
   /** Such as `say approve wave=2 by=alice too late at night`. */
