@@ -8,7 +8,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { LISTED_MESSAGE_MAX, MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
 import type { Memory, StoredProgress } from '../../crds/memory.ts';
-import { FAILED_PODS_MAX, type ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import {
+  FAILED_PODS_MAX,
+  type ReloadPolicyStatus,
+  VERDICT_NAMES_MAX,
+} from '../../crds/reload-policy-status.ts';
 import { APPROVED_BY_MAX, WAVES_MAX } from '../../crds/rollout.ts';
 import { parseSourceKey } from '../../crds/source.ts';
 import type { SourceDelivery } from '../model/delivery.ts';
@@ -127,7 +131,7 @@ export function buildStatus(
 function toVerdictStatus({ names, message, next, ...counted }: VerdictGroup) {
   return {
     ...counted,
-    ...(names && { names: [...names] }),
+    ...(names && { names: names.slice(0, VERDICT_NAMES_MAX) }),
     message: cut(message, LISTED_MESSAGE_MAX),
     ...(next !== undefined && { next: cut(next, MESSAGE_MAX) }),
   };

@@ -35,7 +35,7 @@ export function readStatements(status: ReloadPolicyStatus): readonly Statement[]
   let introduction = '';
   for (const [i, entry] of stored.entries()) {
     const code = entry.reason;
-    // Some codes, such as `Unmanaged` and `WebhookDown`, are also those of findings, which come first.
+    // Some codes, such as `Unmanaged` and `WebhookDown`, are also findings, which come first.
     const findingCount = stored.length - (status.memory?.progress?.reasons ?? stored).length;
     const mayBeFinding = FINDINGS.some((it) => it === code) && entry.text !== undefined;
     const reason = mayBeFinding && i < findingCount ? null : readReason(entry);

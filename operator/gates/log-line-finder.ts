@@ -136,7 +136,7 @@ async function readOn(
   if (isSlowToCompile(wanted.pattern)) return 'Unreadable';
   const access = { ...context, policy, signal: AbortSignal.timeout(TIMEOUT_MS) };
   if (cursors.size === 0) {
-    // The sidecar's log has the trigger by the node's clock, so an earlier reload's line is no match.
+    // The sidecar's log has the trigger by the node's clock, so no earlier line can match.
     const { periods } = await readHistory(access, uid);
     const assigned = periods.findLast(({ revision }) => revision === wanted.revision);
     if (assigned === undefined) return 'Unreadable';

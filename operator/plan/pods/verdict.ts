@@ -1,5 +1,5 @@
 /**
- * Says whether a pod runs the edit, lacks it, or is unknown. lib/model/verdicts.ts lists the answers.
+ * Says whether a pod runs the edit, lacks it, or is unknown. See also lib/model/verdicts.ts.
  *
  * | The pod  | if                                                                                |
  * | -------- | --------------------------------------------------------------------------------- |

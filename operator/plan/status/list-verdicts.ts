@@ -1,6 +1,5 @@
 /** Gives each pod its verdict, and groups the pods for `status.verdicts`. */
 
-import { VERDICT_NAMES_MAX } from '../../../crds/reload-policy-status.ts';
 import { sayKeys } from '../../../lib/model/file-names.ts';
 import { findEvidence, hasStartedOn } from '../../../lib/model/progress.ts';
 import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
@@ -77,7 +76,7 @@ function describeGroup(code: VerdictCode, group: readonly Judged[], facts: Facts
   const next = adviseOnVerdict(code, { pods, source }, facts);
   return {
     ...counted,
-    names: pods.slice(0, VERDICT_NAMES_MAX).map(({ name }) => name),
+    names: pods.map(({ name }) => name),
     message: `${count} ${say(source?.replace('/', ' ') ?? sayKeys(keys))}`,
     ...(next !== null && { next }),
   };

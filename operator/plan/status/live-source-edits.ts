@@ -17,7 +17,7 @@ export function findOldVariable(pod: PodVitals, input: StatusInput): string | un
   )?.source;
 }
 
-/** The first mounted source whose last edit is the newest change, and came after the pod's start. */
+/** The first mounted source whose last edit is the newest change, and newer than the pod. */
 export function findLiveEdit(pod: PodVitals, input: StatusInput): string | undefined {
   const { startupSources = [], editedAt = 0 } = input;
   return startupSources.find((it) => {

@@ -37,7 +37,7 @@ const ABOUT_FILE =
   /\b(?:eacces|errno 13)\b|\(13: permission denied\)|\bopen \/\S{1,200}: permission denied/;
 
 const STRAY_SHARE = 0.01;
-/** Stray blocks explain no line. One block explains this many: a firewall logs each of its rules. */
+/** Stray blocks explain no line. One block explains this many: a firewall logs each rule. */
 const BLOCK = { minShare: 0.1, maxLines: 4 };
 
 export function isBlockedStatus(group: string): boolean {
