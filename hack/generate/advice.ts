@@ -155,7 +155,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'The change is live, and you can apply the next one. `kubectl reload wait POLICY` waits for the result.',
   Baking: 'Wait, or run `kubectl reload promote POLICY` to skip this bake and its gates.',
   BakingSecondTry:
-    'The first try failed late, so the canary [bakes longer](../guides/rollouts.md#in-the-last-bake). If the edit was at fault, revert it. If it was not, `kubectl reload promote` skips the wait.',
+    'The first try failed late, so the canary [bakes longer](rollout-cases.md#failures). If the edit was at fault, revert it. If it was not, `kubectl reload promote` skips the wait.',
   OnePodFailed:
     'One pod among many has failed in the last bake, so the other pods are watched for longer. Read the log of that pod. Delete the pod if it only needs a restart, or run `kubectl reload abort` if the edit is at fault.',
   PodRestarting: 'The policy allows this restart. The pod fails if it does not become Ready again.',
@@ -163,7 +163,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   ReleaseInProgress: 'Wait. If this persists, run `kubectl describe` on the workload.',
   AwaitingStablePods:
     'The second try starts automatically, unless a pause, freeze or window holds it. The wait is as long as the first bake, and at least 30s. A suspected edit does not wait. Repair pods that are not Ready.',
-  AppliedAgain: 'Wait. See [refused changes](../guides/rollouts.md#refused-changes).',
+  AppliedAgain: 'Wait. See [failures](rollout-cases.md#failures).',
   RepeatWaits: 'Wait, or run `kubectl reload retry` if the cause is fixed.',
   PodsBehind:
     'These pods missed the rollout. They catch up when they are Ready and connected, and nothing holds the policy. Run `kubectl reload doctor POD`.',
@@ -241,7 +241,7 @@ export const ADVICE_ON_PODS: Readonly<
   Record<Exclude<(typeof FINDINGS)[number], ReasonCode> | 'Protected', string>
 > = {
   PodsFailing:
-    'At least a tenth of the pods are crashing repeatedly or are no longer Ready, or half of them have [crashed after a rollout](../guides/rollouts.md#after-a-success). The operator does not act on this. During the first minute of new pods, the phase is `Progressing`. If the last edit is the cause, run `kubectl reload undo POLICY`.',
+    'At least a tenth of the pods are crashing repeatedly or are no longer Ready, or half of them have [crashed after a rollout](rollout-cases.md#failures-after-a-success). The operator does not act on this. During the first minute of new pods, the phase is `Progressing`. If the last edit is the cause, run `kubectl reload undo POLICY`.',
   NoPodServing:
     'The workloads want pods, but none is Ready. This is normal while the first pods are starting. If it lasts, run `kubectl describe` on a pod, or on the workload if it has none.',
   AwaitingRestart:
