@@ -9,7 +9,12 @@ import { isUnderWay, type SharedChange } from '../../lib/model/fleet.ts';
 import type { PolicyChange } from '../show/change-address.ts';
 import { isReplaced } from '../show/change-progress.ts';
 import { previewAction } from './preview.ts';
-import { findWaveToApprove, type RequestFields, retryableRevisions } from './request.ts';
+import {
+  describeRemainingHolds,
+  findWaveToApprove,
+  type RequestFields,
+  retryableRevisions,
+} from './request.ts';
 
 export type GroupVerb = 'abort' | 'approve' | 'retry' | 'undo';
 
@@ -47,7 +52,9 @@ function retryFailure(policy: ReloadPolicy, change: SharedChange): GroupStep | n
   if (change.state !== 'Failed' || failure === undefined) return null;
   // With `onFailure: Pause`, the failed rollout is still open and cannot queue.
   const isOpen = status?.candidateRevision === change.revision;
-  const text = isOpen ? 'restart the paused rollout now' : 'queue the change again';
+  const holds = describeRemainingHolds(policy);
+  const restart = holds === null ? 'now' : `after this hold has ended: ${holds}`;
+  const text = isOpen ? `restart the failed rollout ${restart}` : 'queue the change again';
   return ask(text, { action: 'Retry', rollout: failure.rollout, queue: true });
 }
 

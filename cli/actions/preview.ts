@@ -21,6 +21,7 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import { causeOf, digestSpecs, type View } from '../../operator/plan/state/index.ts';
 import { viewOf, whyActionRefused, whyRefused } from '../../operator/plan/steps/index.ts';
 import {
+  describeHoldsAfterResume,
   describeNoRollout,
   describeRemainingHolds,
   findWaveToApprove,
@@ -90,7 +91,7 @@ const PREVIEWS: Readonly<
     refusal: whyNot('pause', policy, null),
   }),
   resume: (policy) => {
-    const holds = describeRemainingHolds(policy, { except: 'RolloutPaused' });
+    const holds = describeHoldsAfterResume(policy);
     const reload = openReloadName(policy);
     const ifOpen = isRolloutPaused(policy) ? null : `${reload} is not paused`;
     return {

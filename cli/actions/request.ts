@@ -8,7 +8,7 @@ import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { ReloadRequest, ReloadRequestSpec, RequestAction } from '../../crds/reload-request.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 import { requestsAt } from '../../lib/kube/client.ts';
-import { readReason, sayReasons, traitsOf } from '../../lib/model/reasons.ts';
+import { type Reason, readReason, sayReasons, traitsOf } from '../../lib/model/reasons.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { readAnswer } from '../../lib/policy/request-answer.ts';
 import { type Cluster, isAllowed, MANAGER, poll, readUserField } from '../cluster/cluster.ts';
@@ -134,15 +134,23 @@ export function describeNoRollout({ metadata: { name }, status }: ReloadPolicy):
 /**
  * The holds that no approval or promotion ends, such as `paused by admin`. Null if there are none.
  */
-export function describeRemainingHolds(
-  { status }: ReloadPolicy,
-  { except = '' } = {},
-): string | null {
-  const holds = (status?.reasons ?? [])
-    .flatMap((it) => readReason(it) ?? [])
-    .filter((it) => it.reason !== except)
-    .filter((it) => traitsOf(it)?.kind === 'stop' || traitsOf(it)?.kind === 'fleetStop');
+export function describeRemainingHolds(policy: ReloadPolicy): string | null {
+  return describeHolds(policy, isStop);
+}
+
+/** A failed rollout waits for a decision, with or without the pause. */
+export function describeHoldsAfterResume(policy: ReloadPolicy): string | null {
+  const stays = (it: Reason) => isStop(it) || traitsOf(it)?.kind === 'decision';
+  return describeHolds(policy, (it) => it.reason !== 'RolloutPaused' && stays(it));
+}
+
+function describeHolds({ status }: ReloadPolicy, counts: (it: Reason) => boolean): string | null {
+  const holds = (status?.reasons ?? []).flatMap((it) => readReason(it) ?? []).filter(counts);
   return holds.length === 0 ? null : sayReasons(holds);
+}
+
+function isStop(reason: Reason): boolean {
+  return traitsOf(reason)?.kind === 'stop' || traitsOf(reason)?.kind === 'fleetStop';
 }
 
 /**

@@ -15,7 +15,9 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import { causeOf } from '../../operator/plan/state/index.ts';
 import { previewAction, sayKeptSecrets } from '../actions/preview.ts';
 import {
+  describeHoldsAfterResume,
   describeRemainingHolds,
+  isRolloutPaused,
   requestAction,
   requestRevision,
   retryableRevisions,
@@ -125,7 +127,7 @@ export const resume = clusterCommand(
     const { refusal } = previewAction('resume', policy, []);
     const policyPauseNote = policy.spec.paused ? `; ${name} itself has spec.paused` : '';
     if (refusal !== null) return refused(`${refusal}${policyPauseNote}`);
-    const holds = describeRemainingHolds(policy, { except: 'RolloutPaused' });
+    const holds = describeHoldsAfterResume(policy);
     const successText = withHolds(
       'is resumed',
       holds ?? (policy.spec.paused ? 'the policy is paused' : null),
@@ -368,7 +370,12 @@ export const retry = clusterCommand<RetryOptions>(
         `${reloadNames.join(' and ')} both failed with ${revision}: choose one with --policy`,
       );
     const { owner, rollout } = failure;
-    return await requestRevision(cluster, owner, { action: 'Retry', rollout, reason });
+    const answer = await requestRevision(cluster, owner, { action: 'Retry', rollout, reason });
+    const isOpen =
+      rollout === owner.status?.rollout && owner.status.candidateRevision !== undefined;
+    if (answer.exitCode !== 0 || !isOpen || !isRolloutPaused(owner)) return answer;
+    const note = `The rollout stays paused. To continue: kubectl reload resume ${owner.metadata.name}`;
+    return { ...answer, stderr: [...answer.stderr, note] };
   },
 );
 
