@@ -7,7 +7,7 @@
 
 import { hash } from 'node:crypto';
 import { parseSourceKey, sourcesOf } from '../../../crds/source.ts';
-import { hasLeft } from '../../../lib/inject/claim.ts';
+import { hasLeft, isGenerated } from '../../../lib/inject/claim.ts';
 import { needsSidecar } from '../../../lib/model/delivery.ts';
 import type { Uid } from '../../../lib/model/situation.ts';
 import { policiesIn } from '../../../lib/policy/read-policy.ts';
@@ -25,11 +25,13 @@ import {
   pinPrefixOf,
   withoutDigest,
 } from '../../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import { selects } from '../../../lib/workloads/selector.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import type { Listed } from '../sources/observe-sources.ts';
 import { isOnlyPinned } from '../workloads/observe-deliveries.ts';
+import { newestTemplates } from '../workloads/observe-workloads.ts';
 import { isAlive } from './selected-pods.ts';
 import { createKeyTest } from './startup-keys.ts';
 
@@ -54,7 +56,7 @@ export async function observePinnedCopies(
   contents: readonly RevisionContent[],
   context: ObserveContext,
 ): Promise<PinnedCopies> {
-  const leftovers = findLeftovers(listed);
+  const leftovers = findLeftovers(listed, context);
   return {
     readsSame: createKeyComparison(contents, await loadOlderCopies(listed, contents, context)),
     leftoverPins: new Set(leftovers.map(({ uid }) => uid)),
@@ -135,42 +137,59 @@ async function loadOlderCopies(
   return copies;
 }
 
-function findLeftovers(listed: Listed): readonly Pod[] {
-  return [...new Set([...findCutOffFromLive(listed), ...findUnreplaceable(listed)])];
+function findLeftovers(listed: Listed, context: ObserveContext): readonly Pod[] {
+  const cutOff = withoutOtherPolicy(findCutOffFromLive(listed), listed, context);
+  return [...new Set([...cutOff, ...findUnreplaceable(listed)])];
 }
 
-/**
- * The pods that still read a source through us, although it has become Live. Its edits start no
- * rollout. If we have made it Live, the cause Unpin replaces these pods.
- */
-function findCutOffFromLive({
-  workloads: { deliveries, selected },
-  names,
-}: Listed): readonly Pod[] {
-  const live = (deliveries?.sources ?? [])
-    .filter(({ delivery, reason }) => delivery === 'Live' && reason !== 'KeepsChanging')
-    .map(({ source }) => parseSourceKey(sourceFor(names, source)));
+/** The pods that still read a source through us, although its edits start no rollout any more. */
+function findCutOffFromLive(listed: Listed): readonly Pod[] {
+  const live = listLiveSources(listed).map(parseSourceKey);
   if (live.length === 0) return [];
-  return selected.filter(isAlive).filter(({ refersTo = [], slot, managed }) => {
+  const managed = listed.workloads.selected.filter(isManaged);
+  // Pods of one workload share one list.
+  return [...Map.groupBy(managed, ({ refersTo }) => refersTo)].flatMap(([refersTo = [], pods]) => {
     const { pinsOf, hasStable } = indexReferences(refersTo);
-    const isPinned = slot !== undefined && live.some((it) => pinsOf(it).length > 0);
-    return isPinned || (managed && live.some(hasStable));
+    if (live.some((it) => pinsOf(it).length > 0)) return pods;
+    return live.some(hasStable) ? pods.filter((pod) => pod.managed) : [];
   });
 }
 
-/** Another policy of the same pods delivers their edits. */
-function findPinnedInObserve(
-  { policy, workloads }: Listed,
+/** If we have made a source Live, the cause Unpin replaces its pods. So it is not listed. */
+function listLiveSources({ policy, workloads, sources, names }: Listed): readonly string[] {
+  const { deliveries, templates } = workloads;
+  if (isGenerated(policy))
+    return (deliveries?.sources ?? [])
+      .filter(({ delivery, reason }) => delivery === 'Live' && reason !== 'KeepsChanging')
+      .map(({ source }) => sourceFor(names, source));
+  const followed = new Set(sources.map(keyOfSource));
+  const used = [...newestTemplates(templates).values()]
+    .flatMap(({ usages = {} }) => Object.keys(usages))
+    .map((object) => sourceFor(names, object));
+  return used.filter((source) => !followed.has(source));
+}
+
+function findPinnedInObserve(listed: Listed, context: ObserveContext): ReadonlySet<Uid> {
+  const { policy, workloads } = listed;
+  const pods = policy.spec.mode === 'Observe' ? workloads.selected.filter(isManaged) : [];
+  return new Set(withoutOtherPolicy(pods, listed, context).map(({ uid }) => uid));
+}
+
+function isManaged(pod: Pod): boolean {
+  return isAlive(pod) && (pod.slot !== undefined || pod.managed);
+}
+
+/** Another policy of the same pods may have given them the pin, and delivers their edits. */
+function withoutOtherPolicy(
+  pods: readonly Pod[],
+  { policy: { metadata } }: Listed,
   { policies }: ObserveContext,
-): ReadonlySet<Uid> {
-  if (policy.spec.mode !== 'Observe') return new Set();
-  const others = policiesIn(policies.list(policy.metadata.namespace)).filter(
-    (it) => it.spec.mode !== 'Observe' && !hasLeft(it),
+): readonly Pod[] {
+  if (pods.length === 0) return pods;
+  const others = policiesIn(policies.list(metadata.namespace)).filter(
+    (it) => it.metadata.uid !== metadata.uid && it.spec.mode !== 'Observe' && !hasLeft(it),
   );
-  const pods = workloads.selected
-    .filter((pod) => isAlive(pod) && (pod.slot !== undefined || pod.managed))
-    .filter((pod) => !others.some(({ spec }) => selects(spec.targets, pod)));
-  return new Set(pods.map(({ uid }) => uid));
+  return pods.filter((pod) => !others.some(({ spec }) => selects(spec.targets, pod)));
 }
 
 /** Where pods may be replaced, the next rollout removes such pins. */
