@@ -92,8 +92,9 @@ export const RULES: readonly Rule[] = [
     rule: 'blast',
     message: 'bare edits took the last good pod while the webhook was away',
     toleranceSeconds: 1,
-    applies: ({ isWebhookAway, limit, git, actions }) =>
+    applies: ({ isWebhookAway, isOperatorAway, limit, git, actions }) =>
       isWebhookAway &&
+      !isOperatorAway &&
       limit === 'outage' &&
       git.replicas > 1 &&
       actions.every((it) => it.verb === 'apply' && !changesTemplate(it)),
