@@ -186,14 +186,15 @@ test('a streaming list that closes before its end bookmark falls back to a paged
   assert.equal(store.list().length, 2);
 });
 
-test('a stalled watch is aborted, and a new list follows', async (t) => {
+test('a stalled watch is aborted and reopened, and its copy is stale', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const { server, store } = start(t, {}, { stallMs: 60_000 });
   const first = await server.streamList();
   await store.synced;
   t.mock.timers.tick(60_000);
   const second = await server.nextWatch();
-  assert.equal(second.query.sendInitialEvents, true);
+  assert.equal(second.query.resourceVersion, '5');
+  assert.equal(store.isStale(), true);
   assert.equal(first.signal.aborted, true);
   assert.equal(store.health().stalls, 1);
 });
@@ -217,6 +218,12 @@ for (const [statuses, serverVersion, expected, title] of [
     server.version = serverVersion;
     for (const status of statuses) server.refuseNext(refusalOf('WATCH', status, null));
     first.cut();
+    // After an outage, the first watch that opens only shows that the server is back.
+    if (statuses[0] === 503) {
+      const short = await server.nextWatch();
+      assert.equal(short.query['timeoutSeconds'], 1);
+      short.end();
+    }
     const next = await server.nextWatch();
     assert.equal(next.query.resourceVersion, expected);
     assert.equal(store.isStale(), expected === undefined);
@@ -267,12 +274,12 @@ test('a version that expired in an outage resets the backoff, but one that keeps
   const expired = { type: 'ERROR', object: { kind: 'Status', code: 410 } };
   const first = await server.streamList();
   await store.synced;
-  for (const status of [503, 410]) server.refuseNext(refusalOf('WATCH', status, null));
+  for (const status of [503, 503, 410]) server.refuseNext(refusalOf('WATCH', status, null));
   first.cut();
   (await server.streamList()).send(expired);
   (await server.streamList()).send(expired);
   await server.nextWatch();
-  assert.deepEqual(waits, [1, 2, 1, 2, 4]);
+  assert.deepEqual(waits, [1, 2, 4, 1, 2, 4]);
 });
 
 test('the copy is current once a watch is open again, or once a due list is complete', async (t) => {

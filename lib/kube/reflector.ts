@@ -223,7 +223,10 @@ function listAndWatchWithNewRight(reflector: Reflector): Promise<void> {
 /** Lists if a list is due, and then watches until the stream ends. */
 async function listAndWatch(reflector: Reflector): Promise<void> {
   const { path, signal, log } = reflector.options;
-  if (reflector.isCutOff && (await isAheadOfServer(reflector))) markStale(reflector);
+  if (reflector.isCutOff && !reflector.isStale && (await isAheadOfServer(reflector))) {
+    reflector.isStale = true;
+    reflector.version = null;
+  }
   if (reflector.version !== null) reflector.health.reconnects += 1;
   try {
     await watchOnce(reflector);
@@ -241,11 +244,16 @@ async function listAndWatch(reflector: Reflector): Promise<void> {
 }
 
 /** False if the server does not answer: the watch that follows fails, too. */
-async function isAheadOfServer({ options, version }: Reflector): Promise<boolean> {
+async function isAheadOfServer({ options, tuning, version }: Reflector): Promise<boolean> {
   if (version === null) return false;
   const { kube, path, query, signal } = options;
   try {
-    const callOptions = { query: { ...query, limit: 1 }, metadataOnly: true, signal };
+    const callOptions = {
+      query: { ...query, limit: 1 },
+      metadataOnly: true,
+      signal,
+      timeoutMs: tuning.stallMs,
+    };
     const { metadata } = await kube.list(path, callOptions);
     return BigInt(metadata.resourceVersion) < BigInt(version);
   } catch {
@@ -257,15 +265,15 @@ async function isAheadOfServer({ options, version }: Reflector): Promise<boolean
  * The server has been down or silent. Its version may have caught up with ours since a restore, so
  * only a list can tell. A restarted server usually demands that list anyway.
  */
-function mayMissRestore({ isCutOff, failuresInARow }: Reflector, error: unknown): boolean {
+function mayMissRestore(reflector: Reflector, error: unknown): boolean {
+  const { isCutOff, failuresInARow, health, tuning } = reflector;
   if (!(error instanceof KubeError) || error.kind !== 'outage' || error.status === 429)
     return false;
-  return error.reason === 'Stalled' || (isCutOff && failuresInARow >= FAILURES_OF_RESTORE);
-}
-
-function markStale(reflector: Reflector): void {
-  reflector.version = null;
-  reflector.isStale = true;
+  if (error.reason === 'Stalled') return true;
+  if (!isCutOff || failuresInARow < FAILURES_OF_RESTORE) return false;
+  // A few resets may be the network's fault. A load balancer without servers keeps resetting.
+  const isDown = error.status !== null || error.reason === 'ECONNREFUSED';
+  return isDown || Date.now() > (health.lastResponseAt ?? 0) + tuning.stallMs;
 }
 
 /** Caches the objects of each page as it arrives. Deleted objects are removed at the end. */
@@ -311,18 +319,25 @@ async function watchOnce(reflector: Reflector): Promise<void> {
   }
   if (reflector.version === null)
     throw unanswered(request, 'Closed', 'ended before its list was complete');
+  if (reflector.isStale) {
+    // This short watch has shown that the server is back. The next try lists.
+    reflector.version = null;
+    return;
+  }
   if (performance.now() - startedAt < tuning.paceMs)
     throw unanswered(request, 'Closed', 'closed at once');
   reflector.failuresInARow = 0;
 }
 
-function buildWatchQuery({ options, tuning, version }: Reflector): Query {
+function buildWatchQuery({ options, tuning, version, isStale }: Reflector): Query {
   const start = version === null ? WATCH_LIST : { resourceVersion: version };
   // The server ends a watch after this time, which is shorter than `stallMs`. So a quiet collection
   // does not look like a dead connection. The server also sends a bookmark before the end, so that
   // our version does not become too old.
   const share = 0.75 + tuning.random() / 6;
-  const timeoutSeconds = Math.max(1, Math.floor((tuning.stallMs / 1000) * share));
+  const usualSeconds = Math.max(1, Math.floor((tuning.stallMs / 1000) * share));
+  // A stale copy is listed only when the server answers, so that an outage causes no heavy requests.
+  const timeoutSeconds = isStale && version !== null ? 1 : usualSeconds;
   return { ...options.query, ...start, allowWatchBookmarks: true, timeoutSeconds };
 }
 
@@ -381,9 +396,12 @@ function recordFailure(reflector: Reflector, error: unknown): number {
   // After an outage, this answer shows that the server is back. The list must not wait any longer.
   const isBack = isExpired(error) && reflector.version !== null && health.failing !== null;
   reflector.failuresInARow = isBack ? 1 : reflector.failuresInARow + 1;
-  if (reflector.version !== null && mayMissRestore(reflector, error)) markStale(reflector);
+  if (reflector.version !== null && mayMissRestore(reflector, error)) reflector.isStale = true;
   // A missing right must not keep the readers of other collections waiting.
-  if (reason === 'Forbidden') reflector.isStale = false;
+  if (reason === 'Forbidden' && reflector.isStale) {
+    reflector.isStale = false;
+    reflector.version = null;
+  }
   reflector.isCutOff = true;
   const message = error instanceof Error ? error.message : String(error);
   health.failing = error instanceof KubeError ? error.summary : message;
