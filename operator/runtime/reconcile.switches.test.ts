@@ -24,6 +24,16 @@ test('a written policy reports the pods that keep the copy of a source that it h
   assert.match(app.status()?.message ?? '', /3 pods are still pinned/);
 });
 
+test('pin replaces the pinned pods of a workload that is switched to Watch', async () => {
+  const handle = { fileWatch: {}, restartOn: { variables: true } };
+  const sources = [{ configMap: { name: 'web' } }];
+  const app = createApp({ policyFields: { mode: 'Pin', sources, handle } });
+  app.annotations['fleetreload.dev/delivery'] = 'Watch';
+  await app.run(20);
+  assert.equal(app.status()?.memory?.progress?.startedBy?.kind, 'Pin');
+  assert.ok(app.seen.created > 3, app.status()?.message);
+});
+
 for (const delivery of ['Live', 'web=Live'])
   test(`pods that keep their pin after a switch to ${delivery} are reported`, async () => {
     const app = createApp({ others: ['other'] });

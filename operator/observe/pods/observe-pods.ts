@@ -123,7 +123,8 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const renewed = isPinMode ? missing.awaitingSidecar.union(misfits) : misfits;
   const hasAnySidecar = addresses.size > 0;
   const { isAddingSidecars, situation: ofPinMode } = judgePinMode(reconcileInput, renewed, {
-    isReplacing,
+    // Old pins make the next edit replace pods. They must not keep `pin` from doing so now.
+    isReplacing: isReplacing && !hasOldPins,
     hasAnySidecar,
     isScaled: load.isScaled,
   });
@@ -138,7 +139,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     if (isObserving) return { ...restartingPod(pod, input), managed: true };
     if (usesReplacement && isSystemNamespace) return systemPod(pod, input);
     if (isLeaving) return leavingPod(pod, isOurs(pod), withLeavingHarm(policy, pod, input, harmOf));
-    if (hasOldPin(policy, pod))
+    if (hasOldPin(policy, pod) && !isAddingSidecars)
       return { ...restartingPod(pod, input), ...(!usesReplacement && { managed: false }) };
     const address = addresses.get(pod.uid);
     const hasSidecar = address !== undefined;
