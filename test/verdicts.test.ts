@@ -92,6 +92,7 @@ const READ = changed(SETTINGS, 'Read');
 const STARTED = { started: { stable: { revision: R2 } } };
 const OF_VERSION = { verifiedSource: 'ConfigMap/web' };
 const PROFILED = { profiled: ['ConfigMap/web'] };
+const BY_PHRASES = { gates: [{ kind: 'answers', name: 'refusal', isRejection: true }] };
 const MOUNTED = { refersTo: ['Secret/db'] };
 const BOOTED = { proof: 'Booted' };
 
@@ -102,7 +103,14 @@ for (const [code, why, given] of [
   ['NotSeenRead', 'a verified key says nothing of another source', { policy: OF_VERSION, running: { proof: 'Confirmed', reads: changed(SETTINGS, 'Read', PASSWORD, 'Unknown') } }],
   ['Confirmed', 'a verified key covers its own source', { policy: OF_VERSION, running: { proof: 'Confirmed', reads: changed('configmaps/web/page.html', 'Unknown') } }],
   ['Confirmed', 'new workers cover a file that is read on request', { running: { proof: 'Confirmed', reads: changed(SETTINGS, 'Read', PASSWORD, 'Unknown') } }],
-  ['Confirmed', 'a log line counts where no read can be seen', { running: { logLine: 'Found', reads: changed(SETTINGS, 'Unknown') } }],
+  ['NotSeenRead', 'a log line says nothing of a password that alone has changed', { running: { logLine: 'Found', reads: changed(PASSWORD, 'Unknown') } }],
+  ['Confirmed', 'a log line covers the only source', { input: { hasOneSource: true }, running: { logLine: 'Found', reads: changed(SETTINGS, 'Unknown') } }],
+  ['Confirmed', 'a log line counts where a command hides the reads', { policy: { isBlindToStart: true }, running: { logLine: 'Found', reads: changed(SETTINGS, 'Unknown') } }],
+  ['Confirmed', 'a log line counts without inotify', { running: { logLine: 'Found', reads: { ...changed(SETTINGS, 'Unknown'), isBlind: true } } }],
+  ['NotSeenRead', 'the password of an earlier edit was never seen read', { progress: CHECKED, running: { reads: { ...READ, files: [...READ.files, { file: PASSWORD, state: 'Unknown', isEarlier: true }] } } }],
+  ['ReadAndValid', 'the edit changes none of its files', { progress: CHECKED, running: { reads: { ...changed(), isSame: true } } }],
+  ['Unchecked', "nobody has read the log for a profile's phrases", { policy: BY_PHRASES, input: PROFILED, running: { reads: READ } }],
+  ['Confirmed', "the log had none of a profile's phrases", { policy: BY_PHRASES, input: PROFILED, progress: { evidence: [{ revision: R2, isAccepted: true }] }, running: { reads: READ } }],
   ['Confirmed', 'a profile judges the reload', { input: PROFILED, running: { reads: { ...READ, isShared: true } } }],
   ['Unchecked', 'a profile covers only its own sources', { input: PROFILED, running: { reads: changed(PASSWORD, 'Read') } }],
   ['ReadAndValid', 'another pod has started on the files', { progress: STARTED, running: { reads: READ } }],
@@ -120,6 +128,19 @@ for (const [code, why, given] of [
 ] as readonly (readonly [string | undefined, string, Given])[])
   test(`a pod has the verdict ${code}: ${why}`, () =>
     assert.equal(policyAfter(given).status?.verdicts?.[0]?.reason, code));
+
+test("NextStart for one source does not excuse another source's old variable", () => {
+  const deliveries = [
+    { source: 'ConfigMap/web', delivery: 'NextStart', reason: 'Annotated' },
+    { source: 'Secret/db', delivery: 'Live', reason: 'SecretAtStart' },
+  ] as const;
+  const { status } = policyAfter({
+    running: BOOTED,
+    vitals: { ...MOUNTED, startsOn: ['Secret/db'] },
+    input: { startupSources: EDITED_LIVE, hasSources: true, deliveries },
+  });
+  assert.deepEqual([status?.phase, status?.verdicts?.[0]?.reason], ['Paused', 'OldVariable']);
+});
 
 test('a new leader keeps RestartNeeded until the sidecars have reported', () => {
   const before = policyAfter({ running: { reads: changed(PASSWORD, 'Unread') } }).status;

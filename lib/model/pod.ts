@@ -282,6 +282,8 @@ export type AppReads = {
   }[];
   /** The files that the app read at its start, and not after a reload. */
   readonly startOnly: readonly string[];
+  /** The last reload has changed, added and removed no file of this pod. */
+  readonly isSame?: true | undefined;
   /** The sidecar has no inotify. */
   readonly isBlind?: true | undefined;
   /** Several containers mount the files, and inotify does not tell which of them reads. */

@@ -78,6 +78,15 @@ test('intended errors need no retry while the rollout waits for a decision', () 
   assert.ok(message.endsWith(`abort web -n shop; if the errors are intended, run ${PROMOTE}`));
 });
 
+test('a file that the app has rejected is not called intended', () => {
+  const { progress } = failedBy('errors').memory;
+  const evidence = [{ revision: 'r2', hasComplaint: true }];
+  const rejected = { sourceRevision: 'r2', quarantined: [{ revision: 'r2' }] };
+  assert.match(show([FAILURE], { ...rejected, memory: { progress } }), /intended/);
+  const memory = { progress: { ...progress, evidence } };
+  assert.doesNotMatch(show([FAILURE], { ...rejected, memory }), /intended/);
+});
+
 test('no other failure is called intended', () => {
   assert.doesNotMatch(show([FAILURE], failedBy('errors', 'orders')), /intended/);
   assert.doesNotMatch(

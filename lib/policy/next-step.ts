@@ -53,9 +53,10 @@ export function sayNextStep(
   return `${step}; if the errors are intended, run ${isRefused ? `${retry} && ${promote}` : promote}`;
 }
 
-/** That gate cannot tell a maintenance page from an outage. */
+/** That gate cannot tell a maintenance page from an outage. Nobody intends a rejected file. */
 function hasOnlyErrorsGateFailed(status: ReloadPolicyStatus, statements: readonly Statement[]) {
-  const gates = status.memory?.progress?.gateFailures ?? [];
+  const { gateFailures: gates = [], evidence = [] } = status.memory?.progress ?? {};
+  if (evidence.some((it) => it.revision === status.sourceRevision && it.hasComplaint)) return false;
   const isByGate = statements.some(
     ({ code }) => code === 'GateFailed' || code === 'WorseThanBefore',
   );

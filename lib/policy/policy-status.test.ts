@@ -217,7 +217,7 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
     wave: count,
     live: fc.option(fc.constantFrom(...(['free', 'held', 'refused'] as const))),
     isBypassFree: fc.boolean(),
-    evidence: fc.array(plainRecord({ revision, isChecked: fc.boolean(), loggedUntil: at })),
+    evidence: fc.array(plainRecord({ revision, isValid: fc.boolean(), loggedUntil: at })),
     seenEdit: fc.option(plainRecord({ revision, at })),
     stable: fc.option(revision),
     stableSince: fc.option(at),

@@ -47,6 +47,8 @@ export type Reads = {
   readonly readAgoMs?: number | undefined;
   /** The files that the app read at its start, and not after a reload. */
   readonly startOnly: readonly string[];
+  /** The last swap has changed, added and removed no file. */
+  readonly isSame?: true | undefined;
   /** The sidecar could not get inotify when it last needed it. */
   readonly isBlind?: true | undefined;
 };

@@ -316,6 +316,7 @@ function collectStatusInput(observed: Observed, context: ActContext): StatusInpu
     restless,
     deliveries: observed.deliveries?.sources ?? [],
     hasSources: policy.spec.sources.length > 0,
+    hasOneSource: reading.kind === 'present' && reading.observed.length === 1,
     mistake: observed.deliveries?.mistake ?? observed.ignoredLive,
     warnings: [
       ...(fleetMistake === null ? [] : [fleetMistake]),

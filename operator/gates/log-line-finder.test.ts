@@ -12,10 +12,10 @@ function aSearch(appLines: (readonly [number, string])[], pattern = 'settings re
   const swappedAt = clock.now();
   const stamp = (ms: number) => new Date(swappedAt - 3_600_000 + ms).toISOString();
   const assigned = JSON.stringify({ event: 'Assigned', revision: 'r2', ts: stamp(0) });
-  const seen = { news: 0, reads: 0, isForbidden: false };
+  const seen = { news: 0, reads: 0, isDown: false };
   const watch = async (_: string, { query }: { query: Record<string, never> }) => {
     seen.reads += 1;
-    if (seen.isForbidden) throw new Error('forbidden');
+    if (seen.isDown) throw new Error('timed out');
     const lines = query['container'] === 'app' ? appLines : [[0, assigned] as const];
     const log = lines
       .filter(([ms]) => ms <= clock.now() - swappedAt)
@@ -76,8 +76,16 @@ test('a late read of the files opens the search again', async () => {
 
 test('a log that cannot be read is not a missing line', async () => {
   const { after, seen } = aSearch([[0, 'settings reloaded']]);
-  seen.isForbidden = true;
+  seen.isDown = true;
   assert.equal(await after(30), 'Unreadable');
+});
+
+test('a late search repeats a read that has failed', async () => {
+  const { after, seen } = aSearch([[0, 'settings reloaded']]);
+  seen.isDown = true;
+  assert.equal(await after(2, 0), 'Awaited');
+  seen.isDown = false;
+  assert.equal(await after(10, 0), 'Found');
 });
 
 test('a pattern that is slow to compile is never compiled', async () =>

@@ -9,6 +9,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { GateContext } from '../../lib/gates/gate.ts';
 import { type LogLine, readHistory, readLinesSince } from '../../lib/gates/refusal/swap-log.ts';
 import { keyOf } from '../../lib/kube/cache.ts';
+import { isKube } from '../../lib/kube/errors.ts';
 import { createLimiter } from '../../lib/limits/limiters.ts';
 import type { LogLineState, Millis, Revision, Uid } from '../../lib/model/situation.ts';
 import type { Cancel, Clock } from '../../lib/process/process.ts';
@@ -26,6 +27,7 @@ export type WantedLine = {
 type Search = {
   wanted: WantedLine;
   state: LogLineState;
+  failedRounds: number;
   /** By container: the node's time from which its log has yet to be read. */
   readonly cursors: Map<string, Millis>;
   cancel: Cancel;
@@ -41,6 +43,8 @@ const READS = { perNamespace: 4, total: 16 };
 const MIN_PAUSE_MS: Millis = 500;
 const MAX_PAUSE_MS: Millis = 5_000;
 const TIMEOUT_MS: Millis = 10_000;
+/** A busy node may not answer in time. A read that fails is repeated so often, even after the end. */
+const MAX_FAILED_ROUNDS = 6;
 /** A busy log is read in parts of 256 KiB. One round reads at most so many of each container. */
 const MAX_PARTS = 8;
 const MAX_LINE_LENGTH = 1_000;
@@ -69,7 +73,13 @@ export function createLogLineFinder(contextOf: (namespace: string) => Context, o
 
       known?.cancel();
       if (searches.revision !== wanted.revision) dropGonePods(policy, searches, wanted.revision);
-      const search: Search = { wanted, state: 'Awaited', cursors: new Map(), cancel: () => {} };
+      const search: Search = {
+        wanted,
+        state: 'Awaited',
+        failedRounds: 0,
+        cursors: new Map(),
+        cancel: () => {},
+      };
       searches.byPod.set(uid, search);
       schedule(policy, uid, search, 0);
       return search.state;
@@ -105,15 +115,16 @@ export function createLogLineFinder(contextOf: (namespace: string) => Context, o
     const runRound = async (): Promise<void> => {
       if (!isCurrent()) return;
       const startedAt = clock.now();
-      const result = await readOn(policy, uid, search, contextOf(namespace)).catch(
-        () => 'Unreadable' as const,
+      const result = await readOn(policy, uid, search, contextOf(namespace)).catch((error) =>
+        isKube(error, 'Forbidden') ? 'Unreadable' : null,
       );
       if (!isCurrent()) return;
       const { endsAt } = search.wanted;
       const nextPauseMs = Math.min(Math.max(2 * pauseMs, MIN_PAUSE_MS), MAX_PAUSE_MS);
-      if (result !== 'Found' && startedAt < endsAt)
+      const isRepeated = result === null && ++search.failedRounds < MAX_FAILED_ROUNDS;
+      if (isRepeated || (result !== 'Found' && startedAt < endsAt))
         return schedule(policy, uid, search, nextPauseMs);
-      search.state = result;
+      search.state = result ?? 'Unreadable';
       onNews(keyOf(policy));
     };
     if (isCurrent())

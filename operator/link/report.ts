@@ -190,7 +190,7 @@ export function afterReads(report: Report, reads: Reads, now: number): Report {
 }
 
 function withTimes(
-  { content, files, readAgoMs, startOnly, isBlind }: Reads,
+  { content, files, readAgoMs, startOnly, isSame, isBlind }: Reads,
   now: number,
 ): ReportedReads {
   return {
@@ -203,6 +203,7 @@ function withTimes(
     })),
     ...(readAgoMs !== undefined && { readAt: now - readAgoMs }),
     startOnly,
+    ...(isSame && { isSame }),
     ...(isBlind && { isBlind }),
   };
 }

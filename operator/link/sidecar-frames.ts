@@ -102,6 +102,7 @@ const readsFields = {
     .max(MAX_REPORTED_FILES),
   readAgoMs: agoMs.optional(),
   startOnly: z.array(fileName).max(MAX_REPORTED_FILES),
+  isSame: mark,
   isBlind: mark,
 };
 

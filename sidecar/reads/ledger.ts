@@ -23,6 +23,8 @@ export type Ledger = {
   readonly startEndsAt: number | null;
   /** The files of the last swap, and earlier ones that the app has yet to read. */
   readonly changes: Readonly<Record<string, Change>>;
+  /** The last swap has changed, added and removed no file. */
+  readonly isSame?: boolean;
   /** What the app may have loaded of the files of `startReads` that a swap has deleted. */
   readonly deleted?: Readonly<Record<string, Loaded>>;
   /** Null once the sidecar has stopped waiting for reads after the last swap. */
@@ -104,8 +106,10 @@ export function afterSwap(
     const [before, change] = [digests.get(name), ledger.changes[name]];
     if (before === sha256) {
       if (from.content === to.content) return change;
-      const isStillUnread = change?.read === null && name in ledger.startReads;
-      return isStillUnread ? { ...change, isEarlier: true } : undefined;
+      if (change?.read !== null) return undefined;
+      // An app may read a file at its first request, and keep that content.
+      const mayBeCached = change.loaded.length > 0 && !change.isRestored;
+      return name in ledger.startReads || mayBeCached ? { ...change, isEarlier: true } : undefined;
     }
     const known = findLoaded(name);
     const isRestored = known.loaded.includes(sha256);
@@ -123,7 +127,16 @@ export function afterSwap(
     readAtStart.filter((name) => !present.has(name)).map((name) => [name, findLoaded(name)]),
   );
   const reload = { endsAt: now + watchMs, skipped, isTold: false };
-  return { ...ledger, content: to.content, changes: Object.fromEntries(changes), deleted, reload };
+  const hasSameFiles =
+    present.size === digests.size && to.files.every((it) => digests.get(nameOf(it)) === it.sha256);
+  return {
+    ...ledger,
+    content: to.content,
+    changes: Object.fromEntries(changes),
+    ...(from.content !== to.content && { isSame: hasSameFiles }),
+    deleted,
+    reload,
+  };
 }
 
 function listLoaded(change: Change | undefined, inPlace: string | undefined): readonly string[] {
@@ -229,6 +242,7 @@ export function toReport(ledger: Ledger, now: number): Reads {
       .slice(0, MAX_REPORTED_FILES),
     ...(areAllRead && { readAgoMs: now - Math.max(...readTimes) }),
     startOnly: ledger.startOnly.toSorted().slice(0, MAX_REPORTED_FILES),
+    ...(ledger.isSame && { isSame: true }),
     ...(ledger.blind !== null && { isBlind: true }),
   };
 }

@@ -60,8 +60,8 @@ function aStartedApp(t: TestContext, { alone = [] as string[], hasInotify = true
     instances,
     onChange,
     watcher: () => watcher,
-    edit(texts: Record<string, string>, others: Record<string, string> = FIRST): void {
-      onDisk = volumes.put('r', { 'configmaps/web': { ...others, ...texts } });
+    edit(texts: Record<string, string>, others: Record<string, string> = FIRST, more = {}): void {
+      onDisk = volumes.put('r', { 'configmaps/web': { ...others, ...texts }, ...more });
       watcher.swap(onDisk);
     },
     swapAgain: () => watcher.swap(onDisk),
@@ -155,6 +155,21 @@ test('a file stays unread through later edits, until a reload reads it or it is 
   app.edit({ 'main.conf': 'c', hosts: 'c' });
   app.read('main.conf', 'hosts');
   assert.deepEqual(app.states(), ['hosts Read', 'main.conf Read earlier']);
+});
+
+test('a file that the app may have cached stays unknown through later edits', (t) => {
+  const app = aReadyApp(t);
+  app.edit({ '404.html': 'b', 'new.html': 'b' });
+  app.edit({ '404.html': 'b', 'new.html': 'b', hosts: 'b' });
+  assert.deepEqual(app.states(), ['404.html Unknown earlier', 'hosts Unread']);
+});
+
+test('the report tells a swap of the same files from the removal of one', (t) => {
+  const app = aReadyApp(t);
+  app.edit({}, FIRST, { 'configmaps/not-mounted': { key: 'b' } });
+  assert.deepEqual([app.states(), app.report().isSame], [[], true]);
+  app.edit({}, { 'main.conf': FIRST['main.conf'] });
+  assert.deepEqual([app.states(), app.report().isSame], [[], undefined]);
 });
 
 test('the report says when an unread file had its present content before', (t) => {

@@ -34,7 +34,7 @@ export function changed(...pairs: readonly string[]) {
 
 export const SETTINGS = 'configmaps/web/app.conf';
 export const PASSWORD = 'secrets/db/password';
-export const CHECKED = { evidence: [{ revision: R2, isChecked: true, isJudged: true }] };
+export const CHECKED = { evidence: [{ revision: R2, isValid: true, isJudged: true }] };
 const READ = changed(SETTINGS, 'Read');
 const UNREAD = changed(SETTINGS, 'Read', PASSWORD, 'Unread');
 const PIN = { isPinned: true, on: [R2], blocked: null };
@@ -95,7 +95,7 @@ export const VERDICT_CASES: readonly Case[] = [
   ['AwaitingLogLine', 'Progressing False RollingOut', 'waits', 'Progressing', { running: { reads: READ, logLine: 'Awaited' } }],
   ['NoLogLine', 'Healthy True Unconfirmed', 3, 'Healthy', { running: { reads: READ, logLine: 'Missing' } }],
   ['LogUnreadable', 'Healthy True Unconfirmed', 3, 'Healthy', { running: { reads: READ, logLine: 'Unreadable' } }],
-  ['Complained', 'Healthy True Unconfirmed', 3, 'Healthy', { running: { reads: READ }, progress: { evidence: [{ revision: R2, isChecked: true, hasComplaint: true }] } }],
+  ['Complained', 'Healthy True Unconfirmed', 3, 'Healthy', { running: { reads: READ }, progress: { evidence: [{ revision: R2, isValid: true, hasComplaint: true }] } }],
   ['SharedMount', 'Healthy True Unconfirmed', 3, 'Healthy', { running: { reads: { ...READ, isShared: true } }, progress: CHECKED }],
   ['NotSeenRead', 'Healthy True Unconfirmed', 3, 'Healthy', { running: { reads: changed(SETTINGS, 'Read', PASSWORD, 'Unknown') }, progress: CHECKED }],
   ['Unchecked', 'Healthy True Unconfirmed', 3, 'Healthy', { running: { reads: READ } }],

@@ -68,6 +68,15 @@ const PLAIN_FAILURE = new RegExp(
   String.raw`(?<![\w./=-])(?<!${NEGATION})(?:${PLAIN_FAILURES.join('|')})(?![\w/=-]|\.\w|["']: ?(?:0|null|false)\b)(?: [a-z]{1,20}(?![\w/=.-])){0,2}`,
 );
 
+/** A summary that counts no failure, such as "0 of 12 plugins failed" or "invalid entries: 0". */
+const NONE_FAILED = new RegExp(
+  [
+    String.raw`(?:\bnothing |${NEGATION}(?:of \d{1,9} )?[a-z]{1,20}[^\Wsu]s (?:were |are |have )?)(?:failed|invalid|rejected)\b`,
+    String.raw`\b(?:failed|invalid|rejected)(?: [a-z]{1,20}s)?["']?[:=] ?(?:0(?![\w.:])|\[\]|\{\})`,
+  ].join('|'),
+  'g',
+);
+
 /** A client can write any words into a line about its request. */
 const REQUEST =
   /http\/\d|\b(?:get|head|post|put|patch|delete) "?\/|\b(?:client|remote_?(?:addr|ip)|uri|(?:request|req|trace)[_.]?id)"?[=:]/;
@@ -96,7 +105,8 @@ export function findComplaint(wholeLine: string): Complaint | null {
     .replace('ERROR ', '')
     .toLowerCase()
     .replaceAll(FILE_NAME, '<file>')
-    .replaceAll(NO_FAILURE, '');
+    .replaceAll(NO_FAILURE, '')
+    .replaceAll(NONE_FAILED, '');
   const plain = PLAIN_FAILURE.exec(sentence)?.[0];
   const phrase = SENTENCE.exec(sentence)?.[0];
   const words = phrase ?? POSITION.exec(text)?.[0];

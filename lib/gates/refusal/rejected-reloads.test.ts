@@ -280,6 +280,14 @@ for (const [why, given] of Object.entries<Given>({
   },
   "stable's start is gone from its log": { peer: ROTATED },
   'no pod is left on stable': { swap: { isReplaced: true, peers: [] } },
+  'no pod is left that may log the same error about its config': {
+    swap: { isReplaced: true, peers: [] },
+    last: [-5, TYPO],
+  },
+  "stable's start is gone, and may have had the same warning": {
+    peer: ROTATED,
+    last: [-5, 'INFO could not find config file local.yaml, skipping'],
+  },
 }))
   test(`a replaced canary has no finding if ${why}`, async () => {
     assert.equal(await createGate({ ...REPLACED, ...given }).measure(), BLIND);

@@ -158,8 +158,8 @@ async function searchCanary(search: Search, swap: Swap, explained: Set<string>) 
     const usualLines = Math.max(0, ...onStable.map(({ otherLines }) => otherLines));
     const isVerbose =
       onStable.length > 0 && log.otherLines > VERBOSE.factor * usualLines + VERBOSE.lines;
-    const counts = (it: Complaint) =>
-      it.kind === 'config error' || (!isVerbose && (isComparable || isAboutConfig(it)));
+    const counts = ({ kind }: Complaint) =>
+      kind === 'config error' ? onStable.length > 0 : isComparable && !isVerbose;
     const first = findNewComplaint(
       complaints.filter(counts),
       onStable.map((it) => it.complaints),

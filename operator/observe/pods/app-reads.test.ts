@@ -62,6 +62,7 @@ for (const [state, starts, expected, why] of [
   ['Unread', [170], 'Confirmed Read', 'an edit that comes back was read by the restart on it'],
   ['Unread', [170, 150], 'Delivered Unread', 'each container needs a start on the present content'],
   ['Unknown', [1], 'Confirmed Unknown', 'a file that is read on request changes no proof'],
+  ['Unknown', [300], 'Confirmed Read', 'a container that has restarted holds no older content'],
   ['Read', [1, null], 'Confirmed Read 201000', "the only reader starts the probe's clock"],
   ['Read', [1, 1], 'Confirmed Read', 'a read that may be a neighbour’s starts no clock'],
 ] as const)

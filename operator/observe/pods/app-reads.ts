@@ -23,7 +23,8 @@ export function withAppReads(
     readers.length > 0 &&
     readers.every(({ starts }) => starts.length > 1 && startOf(starts) > running.at);
   const reported = report?.reads?.content === report?.running?.content ? report?.reads : undefined;
-  const hasReads = reported?.files.length || reported?.startOnly.length || reported?.isBlind;
+  const hasReads =
+    reported?.files.length || reported?.startOnly.length || reported?.isSame || reported?.isBlind;
   if (!hasRestarted && !hasReads) return converted;
   return {
     ...converted,
@@ -37,7 +38,7 @@ export function withAppReads(
 
 function judgeReads(
   { proof }: Running,
-  { files: reported, readAt, startOnly, isBlind }: ReportedReads,
+  { files: reported, readAt, startOnly, isSame, isBlind }: ReportedReads,
   readers: readonly Container[],
 ): Partial<Running> {
   const files = reported.map((it) => ({
@@ -51,7 +52,7 @@ function judgeReads(
   return {
     ...(isUnread && proof === 'Confirmed' && { proof: 'Delivered' }),
     ...(readAt !== undefined && readers.length === 1 && { readAt }),
-    reads: { files, startOnly, isBlind, ...(isShared && { isShared }) },
+    reads: { files, startOnly, isSame, isBlind, ...(isShared && { isShared }) },
   };
 }
 
@@ -72,7 +73,7 @@ function judgeFile(
   { state, at, firstAt, same }: ReportedReads['files'][number],
   readers: readonly Container[],
 ): AppReads['files'][number]['state'] {
-  if (state === 'Read' || state === 'Unknown') return state;
+  if (state === 'Read') return state;
   const startedOnIt = ({ starts }: Container) =>
     startOf(starts) > at ||
     same.some(({ from, to }) => startOf(starts) > from && startOf(starts) <= to);
@@ -80,7 +81,7 @@ function judgeFile(
   const haveAll = (test: (it: Container) => boolean) => readers.length > 0 && readers.every(test);
   if (haveAll(startedOnIt)) return 'Read';
   if (haveAll((it) => startedOnIt(it) || it.endedAt !== null)) return 'Unknown';
-  if (state === 'Unread') return state;
+  if (state !== 'Restored') return state;
   const hasOtherVersion = readers.some((it) => startOf(it.starts) > firstAt && !startedOnIt(it));
   return hasOtherVersion ? 'Unread' : 'Read';
 }

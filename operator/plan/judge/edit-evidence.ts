@@ -4,7 +4,7 @@
  */
 
 import { type EditEvidence, findEvidence } from '../../../lib/model/progress.ts';
-import type { Revision } from '../../../lib/model/situation.ts';
+import type { Gate, GateVerdict, Policy, Revision } from '../../../lib/model/situation.ts';
 import { unreportedPods } from '../pods/index.ts';
 import { isActive, isGoingBack, type State, type View } from '../state/index.ts';
 import { judgeGates } from './measured-gates.ts';
@@ -17,6 +17,18 @@ export function recordEvidence(before: View, after: State): State {
   return noteLogLines(before, noteNewEdit(before, noteBake(before, after)));
 }
 
+/** The gate that knows the phrases with which the program refuses a config. */
+export function findRefusalGate({ gates }: Policy): Gate | undefined {
+  return gates.find((it) => it.kind === 'answers' && it.isRejection);
+}
+
+/** Only the last start is remembered as such, and an undo may go back to an earlier one. */
+export function recordEarlierStart({ state: { started } }: View, after: State): State {
+  const revision = started?.stable?.revision;
+  if (revision === undefined || revision === after.started?.stable?.revision) return after;
+  return withRecord(after, { ...findEvidence(after, revision), revision, isValid: true });
+}
+
 function noteNewEdit(before: View, after: State): State {
   const { rollout, stable } = after;
   const revision = isActive(rollout) ? rollout.candidate.revision : stable?.revision;
@@ -24,9 +36,9 @@ function noteNewEdit(before: View, after: State): State {
   const isNew =
     before.stable !== null && revision !== before.stable && revision !== before.candidate;
   if (revision === undefined || !isNew) return after;
-  const { hasComplaint: _, ...known } = findEvidence(after, revision) ?? { revision };
-  const isChecked = isActive(rollout) && !isGoingBack(rollout) && willBeChecked(before, revision);
-  return withRecord(after, { ...known, ...(isChecked && { isChecked }) });
+  const known = findEvidence(after, revision) ?? { revision };
+  const isValid = isActive(rollout) && !isGoingBack(rollout) && willBeChecked(before, revision);
+  return withRecord(after, { ...known, ...(isValid && { isValid }) });
 }
 
 /** Preflight checks an edit only before its first rollout. */
@@ -40,23 +52,25 @@ function noteBake(before: View, after: State): State {
   const bake = findEndedBake(before, after);
   const known = findEvidence(after, before.candidate);
   if (bake === null || known === undefined) return after;
-  const isJudged = bake.hasPassed && hasJudgedRequests(bake.view);
-  const hasComplaint = hasRejected(bake.view);
-  if (!isJudged && !hasComplaint) return after;
-  return withRecord(after, {
-    ...known,
-    ...(isJudged && { isJudged }),
-    ...(hasComplaint && { hasComplaint }),
-  });
+  const { view, hasPassed } = bake;
+  const verdicts = judgeGates(view);
+  const refusal = verdicts.find(({ gate }) => gate === findRefusalGate(view.policy)?.name);
+  // A dry run and a promotion let a rejected edit go on.
+  const isRejected = refusal?.kind === 'fail' || verdicts.some(({ isRejection }) => isRejection);
+  // A promotion ends a bake before its gates have passed, so it clears no complaint.
+  const isCleared = hasPassed && view.rollout.wave === 0 && verdicts.every(isPass);
+  const { hasComplaint, ...rest } = known;
+  const record = {
+    ...rest,
+    ...(hasPassed && hasJudgedRequests(view) && { isJudged: true }),
+    ...(hasPassed && refusal && isPass(refusal) && !refusal.isUnjudged && { isAccepted: true }),
+    ...((isRejected || (hasComplaint && !isCleared)) && { hasComplaint: true }),
+  };
+  return withRecord(after, record);
 }
 
-/** A dry run and a promotion let such an edit go on. */
-function hasRejected(view: View): boolean {
-  const refusalGates = view.policy.gates.filter((it) => it.kind === 'answers' && it.isRejection);
-  return judgeGates(view).some(
-    ({ gate, kind, isRejection }) =>
-      isRejection || (kind === 'fail' && refusalGates.some(({ name }) => name === gate)),
-  );
+function isPass({ kind }: GateVerdict): boolean {
+  return kind === 'pass';
 }
 
 /** The kubelet rotates logs, so a later leader may not find the lines again. */

@@ -5,7 +5,7 @@ export { awaitControls } from './await-controls.ts';
 export type { Wait } from './await-pods.ts';
 export { planBaseline } from './before-and-after.ts';
 export { mayEndWatch, maySucceedEarly, servesOnlyCandidate } from './early-success.ts';
-export { recordEvidence } from './edit-evidence.ts';
+export { findRefusalGate, recordEarlierStart, recordEvidence } from './edit-evidence.ts';
 export { stableRecoveredAt, weighFailures } from './evidence.ts';
 export { findWaveFinding, sayGates } from './gate-summary.ts';
 export { judgeWave, type WaveVerdict } from './judge.ts';

@@ -28,6 +28,7 @@ export type Edit = {
   readonly hasComplaint: boolean;
   /** The sources whose reload a profile judges, such as `ConfigMap/web`. */
   readonly profiled: readonly string[];
+  readonly hasOneSource: boolean;
   readonly hasLeftoverPin: (pod: TargetPod) => boolean;
   /** A Live source that the pod read at its start, and that has changed since. */
   readonly findOldVariable: (pod: TargetPod) => string | undefined;
@@ -98,13 +99,15 @@ function judgeReload(running: Running, edit: Edit, clock: Clock): PodVerdict {
 
   const isConfirmed = proof === 'Confirmed' || logLine === 'Found';
   const isCovered = createCoverage(isConfirmed, running, edit, clock);
-  const uncovered = changed.filter(({ file }) => !isCovered(sourceOfFile(file)));
+  // The app may still hold what it read of a file before an earlier edit.
+  const doubted = reads?.files.filter((it) => !it.isEarlier || it.state === 'Unknown') ?? [];
+  const uncovered = doubted.filter(({ file }) => !isCovered(sourceOfFile(file)));
   // An edit that only removes keys changes no file.
   const hasAnyConfirmation = isConfirmed || (edit.profiled.length > 0 && !edit.hasComplaint);
   if (uncovered.length === 0 && hasAnyConfirmation) return { code: 'Confirmed' };
 
   const notSeen = uncovered.filter(({ state }) => state !== 'Read');
-  const isRead = changed.length > 0 && notSeen.length === 0;
+  const isRead = (changed.length > 0 || reads?.isSame) && notSeen.length === 0;
   if (isRead && !reads?.isShared && edit.isValid && !edit.hasComplaint)
     return { code: 'ReadAndValid' };
 
@@ -125,15 +128,16 @@ function judgeReload(running: Running, edit: Edit, clock: Clock): PodVerdict {
 function createCoverage(
   isConfirmed: boolean,
   { proof, reads }: Running,
-  { profiled, hasComplaint }: Edit,
-  { policy: { verifiedSource } }: Clock,
+  { profiled, hasComplaint, hasOneSource }: Edit,
+  { policy: { verifiedSource, isBlindToStart: runsCommand } }: Clock,
 ): (source: string) => boolean {
   if (!isConfirmed) return (source) => !hasComplaint && profiled.includes(source);
   if (proof === 'Confirmed' && verifiedSource === undefined) return () => true;
   const read = reads?.files.filter(({ state }) => state === 'Read') ?? [];
   const loaded = [verifiedSource ?? [], read.map(({ file }) => sourceOfFile(file))].flat();
   // The sidecar sees no reads without inotify, or while a command runs.
-  return (source) => loaded.length === 0 || loaded.includes(source);
+  const coversAll = hasOneSource || (loaded.length === 0 && (reads?.isBlind || runsCommand));
+  return (source) => coversAll || loaded.includes(source);
 }
 
 function listKeys(files: AppReads['files']): readonly string[] {

@@ -12,6 +12,7 @@
 import { isNextStartAsked } from '../../../lib/model/delivery.ts';
 import { countPodsIn, traitsOfVerdict, type VerdictEffect } from '../../../lib/model/verdicts.ts';
 import { type StatusFacts, type Summary, whyInactive, withFinding } from './check-phase.ts';
+import { findOldVariable, hasChosenNextStart } from './live-source-edits.ts';
 
 export function checkVerdicts(summary: Summary, facts: StatusFacts): Summary {
   const { verdicts, progress, situation } = facts;
@@ -46,6 +47,9 @@ export function checkVerdicts(summary: Summary, facts: StatusFacts): Summary {
 }
 
 /** With `NextStart`, a source is read live if another source rolls out at once. */
-function isAsked(code: string, { input: { deliveries = [] } }: StatusFacts): boolean {
-  return (code === 'NextStart' || code === 'OldVariable') && deliveries.some(isNextStartAsked);
+function isAsked(code: string, { input }: StatusFacts): boolean {
+  const waiting = (input.deliveries ?? []).filter(({ delivery }) => delivery === 'NextStart');
+  if (code === 'NextStart') return waiting.length > 0 && waiting.every(isNextStartAsked);
+  const old = input.vitals.flatMap((pod) => findOldVariable(pod, input) ?? []);
+  return code === 'OldVariable' && old.every((source) => hasChosenNextStart(source, input));
 }

@@ -5,6 +5,7 @@ import { findEvidence, hasStartedOn } from '../../../lib/model/progress.ts';
 import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
 import { VERDICTS, type VerdictCode, type VerdictGroup } from '../../../lib/model/verdicts.ts';
 import { earliest } from '../../../lib/model/words.ts';
+import { findRefusalGate } from '../judge/index.ts';
 import { byName, type Edit, judgePod, type PodVerdict, reportsDeadline } from '../pods/index.ts';
 import type { StatusFacts } from './check-phase.ts';
 import { findLiveEdit, findOldVariable } from './live-source-edits.ts';
@@ -51,11 +52,15 @@ function describeEdit({ situation, progress, input }: Facts): Edit {
     const own = vitals.get(pod.uid);
     return own && find(own, input);
   };
+  const isValid = evidence?.isValid === true || hasStartedOn(progress, revision);
+  // A log that nobody has read says nothing of a complaint.
+  const isUnjudged = findRefusalGate(situation.policy) && !evidence?.isAccepted && !isValid;
   return {
     revision,
-    isValid: evidence?.isChecked === true || hasStartedOn(progress, revision),
+    isValid,
+    hasOneSource: input.hasOneSource === true,
     hasComplaint: evidence?.hasComplaint === true,
-    profiled: input.profiled ?? [],
+    profiled: isUnjudged ? [] : (input.profiled ?? []),
     hasLeftoverPin: createLeftoverTest(input),
     findOldVariable: askVitals(findOldVariable),
     findLiveEdit: askVitals(findLiveEdit),

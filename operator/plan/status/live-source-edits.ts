@@ -3,18 +3,27 @@
  * password at 10:00, and the container of web-0 has run since 9:00.
  */
 
+import { isNextStartAsked } from '../../../lib/model/delivery.ts';
 import type { Millis } from '../../../lib/model/situation.ts';
 import { isSince } from '../pods/index.ts';
 import type { StartupValues, StatusInput } from './protection-gaps.ts';
 import type { PodVitals } from './reported-health.ts';
 
-/** The first source that the pod reads only as it starts, and that has changed since. */
+/**
+ * A source that the pod reads only as it starts, and that has changed since. One for which the user
+ * has chosen `NextStart` comes last.
+ */
 export function findOldVariable(pod: PodVitals, input: StatusInput): string | undefined {
-  return input.startupSources?.find(
+  const edited = (input.startupSources ?? []).filter(
     (it) =>
       pod.startsOn?.includes(it.source) &&
       listValuesAtStart(pod, it).some((value) => value?.digest !== it.values.at(-1)?.digest),
-  )?.source;
+  );
+  return (edited.find(({ source }) => !hasChosenNextStart(source, input)) ?? edited[0])?.source;
+}
+
+export function hasChosenNextStart(source: string, { deliveries = [] }: StatusInput): boolean {
+  return deliveries.some((it) => it.source === source && isNextStartAsked(it));
 }
 
 /** The first mounted source whose last edit is the newest change, and newer than the pod. */

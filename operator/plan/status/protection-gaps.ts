@@ -113,6 +113,7 @@ export type StatusInput = {
   readonly mistake?: string | null;
   /** False if the policy follows no source. */
   readonly hasSources?: boolean;
+  readonly hasOneSource?: boolean;
   /** While the sources cannot be read: the revision that they had before. */
   readonly lastRead?: string | undefined;
 };

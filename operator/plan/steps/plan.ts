@@ -14,6 +14,7 @@ import {
   planBaseline,
   planMeasurement,
   reconsiderFailure,
+  recordEarlierStart,
   recordEvidence,
   recordSignals,
   renewalRetryAt,
@@ -97,7 +98,8 @@ export function plan(situation: Situation): Plan {
   // The step may have been an abort, which allows the old image again. So the marks are renewed.
   const marked = markOldImagesGone(situation, answered);
   const noted = recordEvidence(before, recordSignals(before, marked));
-  const state = recordStarts(situation, trackBacklog(before, markWithdrawn(before, noted)));
+  const tracked = trackBacklog(before, markWithdrawn(before, noted));
+  const state = recordEarlierStart(before, recordStarts(situation, tracked));
   const view = withState(before, state);
 
   const assignments = assignRevisions(view);
