@@ -30,7 +30,7 @@ export const GOALS = ['succeeded', 'delivered', 'undone'] as const;
 export type Goal = (typeof GOALS)[number];
 
 /** What speaks against an edit that has passed its rollout, or has nothing left to wait for. */
-export type Doubts = {
+type Doubts = {
   /** The pods that lack the edit, or are not known to run it. */
   readonly verdicts?: readonly VerdictGroup[];
   /** Why the pods are not protected. */

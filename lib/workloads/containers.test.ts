@@ -17,3 +17,14 @@ for (const [message, cause] of [
     ];
     assert.equal(troubleOf({ containerStatuses })?.cause, cause);
   });
+
+for (const [message, isQuoted] of [
+  ['secret "db" not found', true],
+  ['configmap "web-config" not found', true],
+  ['secret "db" not found: hunter2', false],
+] as const)
+  test(`the kubelet's message ${isQuoted ? 'is' : 'is not'} safe beside Secrets: ${message}`, () => {
+    const state = { waiting: { reason: 'CreateContainerConfigError', message } };
+    const trouble = troubleOf({ containerStatuses: [{ name: 'app', ready: false, state }] });
+    assert.equal(trouble?.message.endsWith(`(CreateContainerConfigError): ${message}`), isQuoted);
+  });

@@ -298,15 +298,16 @@ function isOurShellMissing({ reason, message = '' }: ContainerState['waiting'] =
 }
 
 /**
- * This message of the kubelet has only names from the pod's spec, so it is safe for a pod with
+ * These messages of the kubelet have only names from the pod's spec, so they are safe beside
  * Secrets.
  */
 const MISSING_KEY = /^couldn't find key [-.\w]{1,253} in (ConfigMap|Secret) [-./\w]{1,317}$/;
+const MISSING_SOURCE = /^(configmap|secret) "[-.\w]{1,253}" not found$/;
 
 function startTrouble(name: string, waiting: NonNullable<ContainerState['waiting']>): Trouble {
   const message = `container ${name} does not start (${waiting.reason})`;
   const words = cleanMessage(waiting.message);
-  return MISSING_KEY.test(waiting.message ?? '')
+  return [MISSING_KEY, MISSING_SOURCE].some((it) => it.test(waiting.message ?? ''))
     ? { cause: 'config', message: `${message}: ${words}`, words: null }
     : { cause: 'config', message, words };
 }
