@@ -305,6 +305,14 @@ const CHATTER = times(300, (i) => [i / 100, 'read 12 bytes']);
 
 for (const [why, given, counts] of [
   ['only the canary logs much more', {}, false],
+  [
+    'the canary logs more than one read covers, beside a busy stable',
+    {
+      before: [[-1, OPEN_ERROR], ...times(9000, (i) => [i / 1000, 'read 12 bytes'])],
+      peer: [[STARTED, 'started'], ...times(3000, (i) => [i / 100, 'read 12 bytes'])],
+    },
+    false,
+  ],
   ['stable is as busy', { peer: [[STARTED, 'started'], ...CHATTER] }, true],
   ['the other lines are a stack trace', { before: times(300, () => [1, '  at main']) }, true],
   ['it is an error about the config', { last: [6, TYPO] }, true],

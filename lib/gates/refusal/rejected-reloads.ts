@@ -47,7 +47,9 @@ type CanaryLog = {
   readonly name: string;
   readonly container: string;
   readonly since: Millis;
+  /** The entries that are no complaint. They were logged until `spanMs` after `since`. */
   readonly otherLines: number;
+  readonly spanMs: Millis;
   readonly complaints: readonly (Complaint & LogLine)[];
 };
 type Found = {
@@ -199,7 +201,8 @@ async function readCanary(search: Search, swap: Swap): Promise<readonly CanaryLo
     const lines = await readLinesSince(search, name, container, starts);
     const all = await findComplaints(search, lines);
     const otherLines = countEntries(lines) - all.length;
-    return { name, container, since, otherLines, complaints: all.filter(isBlamed) };
+    const spanMs = Math.max(0, (lines.at(-1)?.at ?? 0) - since);
+    return { name, container, since, otherLines, spanMs, complaints: all.filter(isBlamed) };
   };
   return await Promise.all((await listContainers(search, name)).map(readContainer));
 }
@@ -243,9 +246,12 @@ async function readOnStable(search: Search, uid: string, swap: Swap, canary: Can
   const usual = all.filter(
     (it) => (isReplaced && isAtBoot(it)) || (hasStable(it) && !echoes.has(it)),
   );
+  // The read of a verbose canary is cut short, so stable is counted for the same time.
+  const countBetween = (from: Millis, to: Millis) =>
+    countEntries(lines.filter(({ at }) => from <= at && at <= to + canary.spanMs));
   return {
     hasStart: lines.slice(0, 1).every(isAtBoot),
-    otherLines: countEntries(lines.filter((it) => isAtBoot(it) || it.at >= canary.since)),
+    otherLines: Math.max(countBetween(0, readyAt), countBetween(canary.since, canary.since)),
     complaints: usual.map((it) => ({ ...it, isAtStart: isAtBoot(it) || isAtReload(it) })),
   };
 }
