@@ -336,7 +336,7 @@ function buildWatchQuery({ options, tuning, version, isStale }: Reflector): Quer
   // our version does not become too old.
   const share = 0.75 + tuning.random() / 6;
   const usualSeconds = Math.max(1, Math.floor((tuning.stallMs / 1000) * share));
-  // A stale copy is listed only when the server answers, so that an outage causes no heavy requests.
+  // A stale copy is listed only when the server answers, because a list is a heavy request.
   const timeoutSeconds = isStale && version !== null ? 1 : usualSeconds;
   return { ...options.query, ...start, allowWatchBookmarks: true, timeoutSeconds };
 }
