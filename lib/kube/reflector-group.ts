@@ -71,9 +71,11 @@ export function createReflectors(
     seesSince: (name: string, namespace: string) => find(name, namespace)?.syncedAt ?? null,
     /** Whether the collection follows the API server right now, for the namespace. */
     isCurrent: (name: string, namespace: string) => find(name, namespace)?.isCurrent() ?? false,
-    /** Whether a collection of the namespace is waiting for its list after an outage. */
-    isStale: (namespace: string): boolean =>
-      started.some((it) => (it.scope === null || it.scope === namespace) && it.isStale()),
+    /** The collections of the namespace that are waiting for their list after an outage. */
+    listStale: (namespace: string): readonly string[] =>
+      started
+        .filter((it) => (it.scope === null || it.scope === namespace) && it.isStale())
+        .map(({ name }) => name),
     /** Resolves when every collection is synced or forbidden. */
     known: async (): Promise<void> => void (await Promise.all(missing.keys())),
     /** The collections that are not synced yet, such as `pods in shop`. */

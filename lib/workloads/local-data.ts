@@ -37,15 +37,17 @@ function isPodDisk({ name: _name, emptyDir, ephemeral: _ephemeral, ...others }: 
 }
 
 function isScratch({ name, mountPath, subPath = '' }: Mount): boolean {
-  return saysScratch(name) || saysScratch(`${mountPath}/${subPath}`);
+  const [ofName = '', ofPath = ''] = [name, `${mountPath}/${subPath}`].map(findLastHint);
+  // etcd keeps its volume `etcd-data` in /var/run/etcd.
+  if (DATA_WORD.test(ofName)) return /tmp|temp|cache/.test(ofPath);
+  return SCRATCH_WORD.test(ofName) || SCRATCH_WORD.test(ofPath);
 }
 
-function saysScratch(text: string): boolean {
+function findLastHint(text: string): string | undefined {
   const words =
     text
       .slice(0, MAX_TEXT)
       .toLowerCase()
       .match(/[a-z]+/g) ?? [];
-  const lastHint = words.findLast((word) => SCRATCH_WORD.test(word) || DATA_WORD.test(word));
-  return lastHint !== undefined && SCRATCH_WORD.test(lastHint);
+  return words.findLast((word) => SCRATCH_WORD.test(word) || DATA_WORD.test(word));
 }

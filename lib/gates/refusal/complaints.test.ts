@@ -121,6 +121,15 @@ for (const [why, line] of Object.entries({
 }))
   test(`${why} is no complaint`, () => assert.equal(findComplaint(line), null));
 
+test('a rejected zero or empty list is no count of failures', () => {
+  const kinds = [
+    'ERROR invalid workers: 0, keeping old config',
+    'ERROR invalid upstreams: []',
+    'ERROR config rejected: 0 is not a valid port',
+  ].map((line) => findComplaint(line)?.kind);
+  assert.deepEqual(kinds, ['failure', 'failure', 'config error']);
+});
+
 test('no path changes the words by which a complaint is compared with stable', () => {
   const complaintIn = (folder: string) => findComplaint(`failed to load /etc/${folder}/a.yaml`);
   assert.notEqual(complaintIn('..2027_01_01'), null);

@@ -72,7 +72,7 @@ const PLAIN_FAILURE = new RegExp(
 const NONE_FAILED = new RegExp(
   [
     String.raw`(?:\bnothing |${NEGATION}(?:of \d{1,9} )?[a-z]{1,20}[^\Wsu]s (?:were |are |have )?)(?:failed|invalid|rejected)\b`,
-    String.raw`\b(?:failed|invalid|rejected)(?: [a-z]{1,20}s)?["']?[:=] ?(?:0(?![\w.:])|\[\]|\{\})`,
+    String.raw`\b(?:failed|invalid|rejected)(?: (?:entries|items|lines|records|rows|keys|files))?["']?[:=] ?(?:0(?![\w.:]| is)|\[\]|\{\})`,
   ].join('|'),
   'g',
 );

@@ -30,7 +30,7 @@ function hasBegunOn(pod: TargetPod, revision: Revision, since: Millis): boolean 
   if (pin !== undefined)
     return isPinnedTo(pod, revision) && (pin.sidecar ? isSince(bornAt, since) : pin.isPinned);
   if (running?.revision !== revision || asked !== null) return false;
-  if (!hasReloaded(pod)) return true;
+  if (!hasReloaded(pod) || running.hasRestarted) return true;
   // Among several containers, the one that has restarted may not read the files.
   return firstStarts === 1 && restartsSince(pod, running.at).length > 0;
 }

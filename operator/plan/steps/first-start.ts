@@ -89,10 +89,12 @@ function findUsableFallbacks(view: View): readonly Target[] {
 /** The starts that have failed on the pod's present files, if it is down and has stable. */
 function listFailedStarts(
   { stable }: View,
-  { crash, running, link }: TargetPod,
+  { crash, running, link, unreadySince, isUnprobed }: TargetPod,
 ): readonly Millis[] {
   if (crash === undefined || link.kind !== 'connected' || running?.revision !== stable) return [];
-  return crash.starts.filter((at) => isSince(at, running.at));
+  // A start that became Ready has not failed. Without a probe, each start is Ready for a moment.
+  const since = Math.max(running.at, isUnprobed ? 0 : (unreadySince ?? 0));
+  return crash.starts.filter((at) => isSince(at, since));
 }
 
 /** A pod that was failing during the last trial begins no other, or an outage would never rest. */

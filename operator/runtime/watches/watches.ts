@@ -15,6 +15,7 @@ import {
 import { kinds } from '../../../lib/sources/source-kinds.ts';
 import type { Sees } from '../../observe/installation/rights.ts';
 import { createAnalysisScope } from './analysis-scope.ts';
+import { createListWait } from './await-lists.ts';
 import { createWorkloadQueries } from './find-workloads.ts';
 import { createNamespaceQueries, watchNamespaces } from './watch-namespaces.ts';
 import { watchLimits, watchNodes, watchPods } from './watch-pods.ts';
@@ -71,6 +72,7 @@ export function createWatches(options: WatchOptions) {
    * unready.
    */
   let isStarting = true;
+  const awaitsLists = createListWait(Date.now);
 
   return {
     ...caches,
@@ -105,8 +107,10 @@ export function createWatches(options: WatchOptions) {
       policiesSince: (namespace) => reflectors.seesSince(POLICIES.plural, namespace),
       isCurrent: (namespace) =>
         reflectors.isCurrent(PODS.plural, namespace) &&
-        !reflectors.isStale(namespace) &&
-        !boundSecrets?.isStale(namespace),
+        !awaitsLists(namespace, [
+          ...reflectors.listStale(namespace),
+          ...(boundSecrets?.isStale(namespace) ? [kinds.Secret.plural] : []),
+        ]),
       secrets: (namespace) =>
         boundSecrets?.sees(namespace) ??
         reflectors.seesSince(kinds.Secret.plural, namespace) !== null,
