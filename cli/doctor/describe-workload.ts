@@ -48,11 +48,8 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
   const deliveries = describeDeliveries(state);
   const isAllLive =
     deliveries.length > 0 && deliveries.every(({ delivery }) => delivery === 'Live');
-  const judging = isAllLive
-    ? []
-    : preview?.policy
-      ? [preview.policy].filter(isEnforcing)
-      : enforcing;
+  const acting = preview?.policy ? [preview.policy].filter(isEnforcing) : enforcing;
+  const judging = isAllLive ? [] : acting;
   const name = formatWorkload(workload.ref.kind, workload.ref.name);
   return {
     namespace,

@@ -20,7 +20,7 @@ type Target = {
 };
 
 /** `at('target.name')` reads a field of the spec. `name` is the manifest's own name. */
-type ListTargets = (at: (path: string) => unknown, name: string) => readonly Target[];
+type ListTargets = (at: (path: string) => unknown, name: unknown) => readonly Target[];
 
 const externalSecret: ListTargets = (at, name) =>
   at('target.creationPolicy') === 'None'
@@ -56,10 +56,7 @@ const TARGETS = new Map<string, ListTargets>(
     ],
     ExternalSecret: externalSecret,
     ClusterExternalSecret: (at, name) =>
-      externalSecret(
-        (path) => at(`externalSecretSpec.${path}`),
-        String(at('externalSecretName') ?? name),
-      ),
+      externalSecret((path) => at(`externalSecretSpec.${path}`), at('externalSecretName') ?? name),
     VaultStaticSecret: vaultSecret,
     VaultDynamicSecret: vaultSecret,
     VaultPKISecret: vaultSecret,
