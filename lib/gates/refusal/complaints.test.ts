@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { findComplaint, findNewComplaint } from './complaints.ts';
+import { findComplaint, findComplaints, findNewComplaint } from './complaints.ts';
 
 const kindOf = (line: string) => findComplaint(line)?.kind;
 
@@ -176,4 +176,13 @@ for (const [line, onStable, isAtStart, isNew, why] of [
   test(`a complaint is ${isNew ? '' : 'not '}new if ${why}`, () => {
     const parse = (text: string) => ({ ...(findComplaint(text) ?? assert.fail(text)), isAtStart });
     assert.equal(findNewComplaint([parse(line)], [onStable.map(parse)]) !== undefined, isNew);
+  });
+
+for (const [level, counts] of [
+  ['DEBUG', false],
+  ['WARN', true],
+] as const)
+  test(`an exception below a line at ${level} is ${counts ? 'a' : 'no'} complaint`, () => {
+    const log = [`${level} probing the JDK`, '', 'java.lang.ClassNotFoundException: a.B', '\tat a'];
+    assert.equal(findComplaints(log).some(Boolean), counts);
   });

@@ -91,6 +91,20 @@ const FROM_CLIENT = /\bfrom [\w.[-]{0,80}\d\.\d{1,3}\.\d{1,3}\.\d/;
 /** A file can be missing for a moment, while the app scans its directory. */
 const MISSING_FILE = 'no such file';
 
+/** The lines of a stack trace that are not indented. */
+const EXCEPTION = /^(?:Caused by: |[\w.$]{0,120}(?:Error|Exception)(?::|$))/;
+
+/** One result for each line of a log. The stack trace below a debug line is part of that line. */
+export function findComplaints(lines: readonly string[]): readonly (Complaint | null)[] {
+  let isDebug = false;
+  return lines.map((line) => {
+    if (EXCEPTION.test(line)) return isDebug ? null : findComplaint(line);
+    const level = levelOf(line.slice(0, MAX_LINE_LENGTH).replaceAll(COLOUR, ''));
+    if (level !== null) isDebug = level === 'debug';
+    return findComplaint(line);
+  });
+}
+
 export function findComplaint(wholeLine: string): Complaint | null {
   const line = wholeLine.slice(0, MAX_LINE_LENGTH).replaceAll(COLOUR, '');
   const text = line.toLowerCase();

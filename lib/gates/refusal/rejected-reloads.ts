@@ -15,7 +15,7 @@ import { withoutStamp } from '../../workloads/pod-log.ts';
 import { appContainers, readManifest } from '../errors/pods/pod-sources.ts';
 import { RECOVERED } from '../errors/recovery.ts';
 import { type Bake, type Gate, type GateContext, notJudged, type Outcome } from '../gate.ts';
-import { type Complaint, findComplaint, findNewComplaint } from './complaints.ts';
+import { type Complaint, findComplaints, findNewComplaint } from './complaints.ts';
 import { isAboutOldFiles } from './refusal-gate.ts';
 import { type LogLine, readHistory, readLinesSince, toSinceTime } from './swap-log.ts';
 
@@ -199,7 +199,7 @@ async function readCanary(search: Search, swap: Swap): Promise<readonly CanaryLo
     at <= readAt + WINDOW_MS && (swap.isReplaced || !isAboutOldFiles(stamped, at - since));
   const readContainer = async (container: string) => {
     const lines = await readLinesSince(search, name, container, starts);
-    const all = await findComplaints(search, lines);
+    const all = await keepComplaints(search, lines);
     const otherLines = countEntries(lines) - all.length;
     const spanMs = Math.max(0, (lines.at(-1)?.at ?? 0) - since);
     return { name, container, since, otherLines, spanMs, complaints: all.filter(isBlamed) };
@@ -231,7 +231,7 @@ async function readOnStable(search: Search, uid: string, swap: Swap, canary: Can
   const isAtBoot = ({ at }: LogLine) => at <= readyAt + WINDOW_MS;
   // The sidecar's log may no longer say which revision the pod had in between.
   const known = lines.filter((it) => isAtBoot(it) || it.at >= Math.min(...starts));
-  const all = await findComplaints(search, known);
+  const all = await keepComplaints(search, known);
 
   const isAtReload = ({ at }: LogLine) =>
     periods.some(({ from }) => from <= at && at <= from + WINDOW_MS);
@@ -261,11 +261,9 @@ function countEntries(lines: readonly LogLine[]): number {
   return lines.filter(({ stamped }) => /^\S/.test(withoutStamp(stamped))).length;
 }
 
-function findComplaints({ inTurn }: Search, lines: readonly LogLine[]) {
-  return inTurn(async () =>
-    lines.flatMap((line) => {
-      const complaint = findComplaint(withoutStamp(line.stamped));
-      return complaint === null ? [] : { ...complaint, ...line };
-    }),
-  );
+function keepComplaints({ inTurn }: Search, lines: readonly LogLine[]) {
+  return inTurn(async () => {
+    const complaints = findComplaints(lines.map(({ stamped }) => withoutStamp(stamped)));
+    return lines.flatMap((line, i) => (complaints[i] ? { ...complaints[i], ...line } : []));
+  });
 }
