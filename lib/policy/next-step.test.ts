@@ -81,10 +81,9 @@ test('intended errors need no retry while the rollout waits for a decision', () 
 test('a file that the app has rejected is not called intended', () => {
   const { progress } = failedBy('errors').memory;
   const evidence = [{ revision: 'r2', hasComplaint: true }];
-  const rejected = { sourceRevision: 'r2', quarantined: [{ revision: 'r2' }] };
-  assert.match(show([FAILURE], { ...rejected, memory: { progress } }), /intended/);
+  assert.match(show([FAILURE], { memory: { progress } }), /intended/);
   const memory = { progress: { ...progress, evidence } };
-  assert.doesNotMatch(show([FAILURE], { ...rejected, memory }), /intended/);
+  assert.doesNotMatch(show([FAILURE], { memory }), /intended/);
 });
 
 test('no other failure is called intended', () => {

@@ -46,11 +46,18 @@ export function sayNextStep(
   const { name, namespace } = metadata;
   const given = { policy: name, namespace, frozenNamespace: memory?.frozenNamespace, isRefused };
   const step = repair ?? revert ?? COMMANDS[chosen.command]({ ...chosen, ...given });
-  const isAboutFailure = chosen.command === 'abort' || (chosen.command === 'fix' && isRefused);
-  if (!isAboutFailure || !hasOnlyErrorsGateFailed(status, statements)) return step;
+  const mayBeIntended = isAboutFailure(facts) && hasOnlyErrorsGateFailed(status, statements);
+  return mayBeIntended ? `${step}; ${sayIfIntended(metadata, isRefused)}` : step;
+}
+
+function isAboutFailure({ command, isRefused }: Choice & RevertFacts): boolean {
+  return command === 'abort' || (command === 'fix' && isRefused);
+}
+
+function sayIfIntended({ name, namespace }: Explained['metadata'], isRefused: boolean): string {
   const promote = `kubectl reload promote ${name} -n ${namespace} --full`;
   const retry = `kubectl reload retry ${name} -n ${namespace} --reason intended`;
-  return `${step}; if the errors are intended, run ${isRefused ? `${retry} && ${promote}` : promote}`;
+  return `if the errors are intended, run ${isRefused ? `${retry} && ${promote}` : promote}`;
 }
 
 /** That gate cannot tell a maintenance page from an outage. Nobody intends a rejected file. */

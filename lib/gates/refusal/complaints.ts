@@ -125,18 +125,25 @@ export function findComplaint(wholeLine: string): Complaint | null {
   const phrase = SENTENCE.exec(sentence)?.[0];
   const words = phrase ?? POSITION.exec(text)?.[0];
   if (words !== undefined && !text.includes(MISSING_FILE)) {
-    const isError =
-      level === null
-        ? /\b(?:errors?|failed)\b(?! pages?\b)/.test(text) && saysFailure(line)
-        : level === 'error';
-    if (isError) return { kind: 'config error', words };
+    if (level === null ? saysError(line) : level === 'error')
+      return { kind: 'config error', words };
     const isWarning = plain !== undefined || (level === 'warning' && phrase !== undefined);
     if (isWarning && !FROM_CLIENT.test(text)) return { kind: 'config warning', words };
   }
+  return plain !== undefined && isOwnEntry(line) ? { kind: 'failure', words: plain } : null;
+}
+
+/** For a line without a level. */
+function saysError(line: string): boolean {
+  return /\b(?:errors?|failed)\b(?! pages?\b)/i.test(line) && saysFailure(line);
+}
+
+/** Whether the line is about the app itself, and not about its clients or other servers. */
+function isOwnEntry(line: string): boolean {
   // An indented line belongs to a stack trace, or to a dump of the settings.
-  if (plain === undefined || /^\s/.test(line)) return null;
-  const isByOthers = TRAFFIC.test(text) || FROM_CLIENT.test(text) || isAboutLogin(line);
-  return isByOthers ? null : { kind: 'failure', words: plain };
+  if (/^\s/.test(line)) return false;
+  const text = line.toLowerCase();
+  return !TRAFFIC.test(text) && !FROM_CLIENT.test(text) && !isAboutLogin(line);
 }
 
 /** `isAtStart`: the pod had just started or reloaded. Many healthy apps complain at that time. */

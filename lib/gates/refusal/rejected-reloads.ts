@@ -36,7 +36,7 @@ const FAILURE_ROUNDS = 3;
 const ECHO_MS = 15_000;
 /** Stable is read from several times before the swap, because a busy log is read only in parts. */
 const LOOK_BACK_MS = [0, 60_000, 3_600_000];
-/** With this many times the lines of stable, and this many more, the edit has raised the log level. */
+/** The edit has raised the log level if the canary logs this much more than stable. */
 const VERBOSE = { factor: 4, lines: 200 };
 const TIMEOUT_MS = 4_000;
 
@@ -92,16 +92,23 @@ export function withRejectedReloads(gate: Gate, context: Context): Gate {
         gate.measure(bake, signal),
         ...due.map((swap) => searchCanary(search, swap, explained).catch(toFailure)),
       ]);
-      const hasFailed = results.includes(null);
-      const [worst] = EFFECTS.flatMap((it) => results.find((one) => one?.effect === it) ?? []);
-      if (hasFailed) failedRounds += 1;
-      else if (due.length > 0) rounds += 1;
-      if (worst !== undefined || (due.length > 0 && !hasFailed)) found = worst;
-      sightings = found?.effect === 'fails later' ? sightings + 1 : 0;
-      if (found !== undefined && sightings >= FAILURE_ROUNDS) found = { ...found, effect: 'fails' };
-      return found === undefined && !hasFailed ? outcome : applyComplaint(outcome, found);
+      recordRound(results);
+      const isClean = found === undefined && !results.includes(null);
+      return isClean ? outcome : applyComplaint(outcome, found);
     },
   };
+
+  /** `results` has one entry for each search: see {@link toFailure}. */
+  function recordRound(results: readonly (Found | null | undefined)[]): void {
+    const hasFailed = results.includes(null);
+    const isComplete = results.length > 0 && !hasFailed;
+    const [worst] = EFFECTS.flatMap((it) => results.find((one) => one?.effect === it) ?? []);
+    if (hasFailed) failedRounds += 1;
+    if (isComplete) rounds += 1;
+    if (worst !== undefined || isComplete) found = worst;
+    sightings = found?.effect === 'fails later' ? sightings + 1 : 0;
+    if (found !== undefined && sightings >= FAILURE_ROUNDS) found = { ...found, effect: 'fails' };
+  }
 }
 
 /** The bake does not end early after a complaint, or while the search has no result. */
