@@ -276,6 +276,15 @@ function mayMissRestore(reflector: Reflector, error: unknown): boolean {
   return isDown || Date.now() > (health.lastResponseAt ?? 0) + tuning.stallMs;
 }
 
+function updateStaleness(reflector: Reflector, error: unknown): void {
+  if (reflector.version !== null && mayMissRestore(reflector, error)) reflector.isStale = true;
+  // A missing right must not keep the readers of other collections waiting. The list stays due.
+  if (reflector.isStale && isKube(error, 'Forbidden')) {
+    reflector.isStale = false;
+    reflector.version = null;
+  }
+}
+
 /** Caches the objects of each page as it arrives. Deleted objects are removed at the end. */
 async function listPages(reflector: Reflector): Promise<void> {
   const { kube, path, query, metadataOnly, signal } = reflector.options;
@@ -396,12 +405,7 @@ function recordFailure(reflector: Reflector, error: unknown): number {
   // After an outage, this answer shows that the server is back. The list must not wait any longer.
   const isBack = isExpired(error) && reflector.version !== null && health.failing !== null;
   reflector.failuresInARow = isBack ? 1 : reflector.failuresInARow + 1;
-  if (reflector.version !== null && mayMissRestore(reflector, error)) reflector.isStale = true;
-  // A missing right must not keep the readers of other collections waiting.
-  if (reason === 'Forbidden' && reflector.isStale) {
-    reflector.isStale = false;
-    reflector.version = null;
-  }
+  updateStaleness(reflector, error);
   reflector.isCutOff = true;
   const message = error instanceof Error ? error.message : String(error);
   health.failing = error instanceof KubeError ? error.summary : message;

@@ -123,8 +123,8 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const renewed = isPinMode ? missing.awaitingSidecar.union(misfits) : misfits;
   const hasAnySidecar = addresses.size > 0;
   const { isAddingSidecars, situation: ofPinMode } = judgePinMode(reconcileInput, renewed, {
-    // Old pins make the next edit replace pods. They must not keep `pin` from doing so now.
-    isReplacing: isReplacing && !hasOldPins,
+    isReplacing,
+    hasOldPins,
     hasAnySidecar,
     isScaled: load.isScaled,
   });
@@ -314,13 +314,15 @@ function hasFailedCanary(
 function judgePinMode(
   { policy: { spec }, progress, largeEdit }: ReconcileInput,
   renewed: ReadonlySet<Uid>,
-  pods: Readonly<Record<'isReplacing' | 'hasAnySidecar' | 'isScaled', boolean>>,
+  pods: Readonly<Record<'isReplacing' | 'hasOldPins' | 'hasAnySidecar' | 'isScaled', boolean>>,
 ) {
   const isPinMode = spec.mode === 'Pin';
   const usesPins = spec.handle.restart !== undefined;
   const wantsSidecars = renewed.size > 0;
+  // Old pins make the next edit replace pods. They must not keep `pin` from doing so now.
+  const isReplacing = pods.isReplacing && !pods.hasOldPins;
   const isAddingSidecars =
-    !usesPins && addsSidecarsNow({ ...pods, progress, isWanted: wantsSidecars });
+    !usesPins && addsSidecarsNow({ ...pods, isReplacing, progress, isWanted: wantsSidecars });
   const isWanted = isPinMode || largeEdit !== null || pods.isScaled;
   const isPinning = usesPins ? isPinMode : isAddingSidecars && isWanted;
   return {
