@@ -98,7 +98,7 @@ story('a database that returns during the trial rolls nothing back', async (stag
   await shop.says('TryingEarlierFiles');
   const pod = shop.status().memory?.progress?.started?.trial?.pod ?? '';
   const runInPod = (...command: readonly string[]) =>
-    shop.run('exec', pod, '-c', 'app', '--', ...command);
+    kubectl(['exec', '-n', stage.namespace, pod, '-c', 'app', '--', ...command]);
   await shop.wait(
     'the app runs on the old files',
     async () => (await runInPod('cat', '/files/version').catch(() => '')) === '1',
