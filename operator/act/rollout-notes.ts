@@ -4,6 +4,7 @@
  */
 
 import type { Memory } from '../../crds/memory.ts';
+import { isQuarantined } from '../../lib/model/progress.ts';
 import type { Millis, Progress, Situation, TargetPod } from '../../lib/model/situation.ts';
 import { summarizeChange } from '../../lib/policy/prose.ts';
 import type { FailedProbe } from '../../lib/workloads/failed-probe.ts';
@@ -52,6 +53,9 @@ function summarize(
 
 /** The rollout fails or is taken back in this reconcile, so its pods still have the candidate. */
 function isStopping(before: Progress | null, after: Progress): boolean {
+  // A failed first start refuses the stable revision, which all pods have.
+  const refusesStable = before?.candidate === null && isQuarantined(after, before.stable ?? '');
+  if (refusesStable) return true;
   if (before?.rollout !== after.rollout || before.candidate === null) return false;
   if (after.candidate === null) return after.outcome !== 'Succeeded';
   return before.failed === null && after.failed !== null;
@@ -59,7 +63,7 @@ function isStopping(before: Progress | null, after: Progress): boolean {
 
 /** `of` counts the replicas, without the extra pods of a rolling update. */
 function countReach({ pods, workloads, progress }: Situation): Memory['reach'] {
-  const reached = progress === null ? 0 : listCanaries(pods, progress).length;
+  const { length: reached } = progress?.candidate == null ? pods : listCanaries(pods, progress);
   // The pods that had the candidate may be gone.
   if (reached === 0) return undefined;
   const wanted = new Map(workloads.map((it) => [it.name, it.wanted]));

@@ -160,6 +160,7 @@ function refuseStable(view: View, { pod, message }: StartTrial, fallback: Target
   });
   // The edits after the fallback have had no start either, so they need their waves again.
   const place = state.earlier.findIndex(({ revision }) => revision === fallback.revision);
+  const openedAt = state.stable?.since ?? now;
   const undone: State = {
     ...state,
     stable: { ...fallback, since: now },
@@ -173,6 +174,8 @@ function refuseStable(view: View, { pod, message }: StartTrial, fallback: Target
       number: Math.max(rollout.number, lastReload) + 1,
       startedBy: { kind: 'SecondTry' },
       startedAt: now,
+      // All pods have had the edit since it became stable.
+      waves: [{ upTo: '100%', openedAt, passedAt: null, pods: view.pods.length, approvedBy: null }],
     },
   };
   const refused = addToQuarantine(view, undone, edit, failure);

@@ -55,7 +55,7 @@ story(
     await shop.isRolledBack();
     await shop.answers('blue 1', 'blue 1');
     assert.equal(shop.status().phase, 'Degraded');
-    assert.match(shop.status().message ?? '', /cannot start on/);
+    assert.match(shop.status().message ?? '', /2 of 2 pods had the edit.*cannot start on/);
     assert.equal(shop.seen.size, 4);
   },
 );
