@@ -304,6 +304,16 @@ function injected(spec: PodManifest['spec'] = parse(SPEC)): PodManifest {
   return injection.pod;
 }
 
+test('refused: a LimitRange allows less memory than the sidecar needs', () => {
+  const injectWithin = (max: number) => {
+    const status = { stableRevision: 'r', memory: { containerBounds: { memory: { max } } } };
+    const pod = { metadata: { labels: { app: 'web' } }, spec: parse(SPEC) };
+    return inject(pod, [{ ...policy, status }], OPTIONS);
+  };
+  assert.match(JSON.stringify(injectWithin(24)), /"refused".*LimitRange.* 24Mi.* 40Mi/);
+  assert.equal(injectWithin(40).kind, 'injected');
+});
+
 test('not refused: a subPath mount of a filled volume that is added after injection', () => {
   const pod = injected();
   const late = {

@@ -37,12 +37,14 @@ import {
 } from './filled-volumes.ts';
 import { appsOf } from './identity.ts';
 import { filledVariable, type InjectionInput, ownVolumes } from './sidecar-container.ts';
+import { LEAST_MEMORY_MIB } from './sidecar-resources.ts';
 
 /** Returns the first reason why the pod cannot get the sidecar, with a remedy, or else null. */
 export function checkEligibility(input: InjectionInput): string | null {
   return (
     checkPodSize(input) ??
     checkNode(input) ??
+    checkMemory(input) ??
     checkNames(input) ??
     checkInitOnlyReaders(input) ??
     checkVolumes(input) ??
@@ -63,6 +65,12 @@ function checkNode({ pod: { spec } }: InjectionInput): string | null {
   return isForWindows(spec)
     ? 'the pod is for Windows nodes, and the sidecar is a Linux program: exclude the pod from the policy'
     : null;
+}
+
+function checkMemory({ bounds, found }: InjectionInput): string | null {
+  const { max = Infinity } = bounds.memory ?? {};
+  if (max >= LEAST_MEMORY_MIB || found.kind === 'injected') return null;
+  return `a LimitRange allows a container only ${max}Mi of memory, and the sidecar needs at least ${LEAST_MEMORY_MIB}Mi: raise that maximum`;
 }
 
 /** The sidecar and its volumes have fixed names, so nobody else may use these names. */

@@ -10,6 +10,9 @@ import type { FilledVolume } from './filled-volumes.ts';
 /** The memory of the sidecar's program, and of its own volume. */
 const PROGRAM_MIB = 80;
 
+/** The sidecar and its startup probe together reach 29 MiB, with one small file. */
+export const LEAST_MEMORY_MIB = 40;
+
 /** The CPU limit, in millicores. The sidecar needs far less. */
 const CPU_LIMIT_MILLICORES = 200;
 

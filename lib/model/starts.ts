@@ -42,7 +42,7 @@ export type Exemption = {
   readonly verdict: 'Trying' | 'Proved' | 'Cleared';
   /**
    * `Refused`: the API server refused managed pods. `NotStarted`: no managed pod started.
-   * `NoImage`: the sidecar's image cannot be pulled.
+   * `NoImage`: the sidecar's image cannot be pulled, or does not run.
    */
   readonly cause: 'Refused' | 'NotStarted' | 'NoImage';
   readonly message: string;
@@ -68,11 +68,10 @@ export type StartingPod = {
    * cause.
    */
   readonly trouble: string | null;
-  /**
-   * Why the sidecar's image cannot be pulled, or null. For another owner, a crash of the sidecar
-   * counts too.
-   */
-  readonly noImage: string | null;
+  /** The sidecar's own failure, which keeps the pod from being Ready. */
+  readonly sidecarFault?: { readonly message: string; readonly isPull: boolean };
+  /** The app has run in this pod, and may have state there. Only a person may delete the pod. */
+  readonly hasState?: true;
   /** The image has no shell, so our hook for the handle `exec` has ended the container. */
   readonly lacksShell?: true;
 };

@@ -174,7 +174,7 @@ export type Trouble = {
   readonly message: string;
   /** The message of the app or the kubelet, or null. It may quote the config. */
   readonly words: string | null;
-  /** Our own sidecar has crashed, or its image cannot be pulled. */
+  /** Our own sidecar keeps crashing, cannot be created, or its image cannot be pulled. */
   readonly isSidecar?: true;
   /** A container that another webhook has added fails. */
   readonly isAdded?: true;
@@ -199,6 +199,8 @@ const STARTING_REASONS = new Set(['ContainerCreating', 'PodInitializing', undefi
  */
 const SLOW_CACHE_MESSAGE = /^failed to sync (configmap|secret) cache: /;
 const MAX_MESSAGE_LENGTH = 120;
+/** A sidecar that has been restarted less often may still recover. */
+const SIDECAR_RESTARTS = 2;
 
 /**
  * Returns why a pod does not run. Returns null while it runs or starts normally.
@@ -250,7 +252,7 @@ function addedTrouble(status: ContainerStatus): Trouble | null {
 }
 
 function containerTrouble(
-  { name, state, lastState }: ContainerStatus,
+  { name, state, lastState, restartCount = 0 }: ContainerStatus,
   endsWithLog: boolean,
   isSidecar = false,
 ): Trouble | null {
@@ -280,13 +282,14 @@ function containerTrouble(
       cause: 'ended',
       message,
       words: endsWithLog ? null : cleanMessage(ended.message),
-      ...(isSidecar && { isSidecar }),
+      ...(isSidecar && restartCount >= SIDECAR_RESTARTS && { isSidecar }),
     };
   }
   if (!waiting) return null;
   const isStartingNormally = STARTING_REASONS.has(waiting.reason);
   const isKubeletSlow = SLOW_CACHE_MESSAGE.test(waiting.message ?? '');
-  return isStartingNormally || isKubeletSlow ? null : startTrouble(name, waiting);
+  if (isStartingNormally || isKubeletSlow) return null;
+  return { ...startTrouble(name, waiting), ...(isSidecar && { isSidecar }) };
 }
 
 /** The kubelet quotes the hook, and then the words of runc or crun. */

@@ -1,4 +1,4 @@
-/** Our sidecar must not keep the pods of another owner down. */
+/** Our sidecar must not keep pods down (I34). */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -6,6 +6,8 @@ import { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { exemptedBy } from '../../../lib/inject/eligibility.ts';
 import type { Exemption } from '../../../lib/model/starts.ts';
 import { type Pod, type RawPod, stripPod } from '../../../lib/workloads/pods.ts';
+import { templateName } from '../../../lib/workloads/templates.ts';
+import { stripWorkload } from '../../../lib/workloads/workloads.ts';
 import { aCluster } from '../../../test/node-only/fake-cluster/index.ts';
 import { plan } from '../../plan/steps/index.ts';
 import { observeStarts } from './observe-starts.ts';
@@ -40,14 +42,19 @@ function aPod(phase: string, state: object, name = 'fleet-reload'): Pod {
         { name: 'fleet-reload', volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }] },
       ],
     },
-    status: { phase, initContainerStatuses: [{ name, ready: false, state }] },
+    status: { phase, initContainerStatuses: [{ name, ready: false, state, restartCount: 2 }] },
   } as RawPod);
 }
 
 function exempt(selected: readonly Pod[], before: readonly Exemption[] = []) {
   const now = (before[0]?.at ?? 1_000_000) + 5_000;
   const workloads = { selected, templates: [], workloadOf: () => undefined };
-  const context = { isLabelled: () => true, now: () => now };
+  const context = {
+    isLabelled: () => true,
+    now: () => now,
+    shapeOf: () => undefined,
+    classOf: () => undefined,
+  };
   const starts = observeStarts(policyWith(before), workloads, context);
   return plan({ ...aCluster(1).situation(), starts, now }).exempted;
 }
@@ -74,3 +81,75 @@ for (const [state, fault] of [
     assert.deepEqual(exempt([aPod('Pending', state, 'restore')]).exemptions, []);
   });
 }
+
+const NOW = Date.parse('2026-11-02T10:00:00Z');
+const OOM = { terminated: { exitCode: 137, reason: 'OOMKilled' } };
+
+type Fault = {
+  readonly state?: object;
+  readonly restartCount?: number;
+  readonly unreadySeconds?: number;
+  readonly phase?: string;
+  readonly kind?: 'Deployment' | 'StatefulSet';
+  readonly spec?: object;
+};
+
+/** Plans twice for a workload with a Ready pod and one whose sidecar fails. Returns the deletions. */
+function removeFor({ state = OOM, restartCount = 2, unreadySeconds = 30, ...given }: Fault) {
+  const { phase = 'Pending', kind = 'Deployment', spec = {} } = given;
+  const metadata = { name: 'db', uid: 'w', resourceVersion: '1' };
+  const workload = stripWorkload(kind, { metadata, spec: { replicas: 2, ...spec } });
+  const { owner } = workload;
+  const lastTransitionTime = new Date(NOW - unreadySeconds * 1000).toISOString();
+  const podOf = (name: string, isReady: boolean, sidecar: object): Pod => {
+    const conditions = [{ type: 'Ready', status: isReady ? 'True' : 'False', lastTransitionTime }];
+    const pod = stripPod({
+      metadata: { ...metadata, name, uid: name },
+      spec: {
+        initContainers: [
+          { name: 'fleet-reload', volumeMounts: [{ name: 'state', mountPath: '/fleet/state' }] },
+        ],
+      },
+      status: { phase, conditions, initContainerStatuses: [{ name: 'fleet-reload', ...sidecar }] },
+    } as RawPod);
+    return { ...pod, owner, templateHash: 'a' };
+  };
+  const selected = [podOf('db-0', true, {}), podOf('db-1', false, { state, restartCount })];
+  const templates = [{ owner, name: templateName(owner, 'a'), labels: {}, revision: 1 }];
+  const workloads = { selected, templates, workloadOf: () => workload } as never;
+  const decide = (exemptions: readonly Exemption[], now: number) => {
+    const targets = { workload: { kind, name: 'db' } };
+    const policy = { ...policyWith(exemptions), spec: { ...POLICY.spec, targets } };
+    const lookups = { shapeOf: () => undefined, classOf: () => undefined };
+    const context = { isLabelled: () => true, now: () => now, ...lookups };
+    const starts = observeStarts(policy, workloads, context);
+    return plan({ ...aCluster(1).situation(), starts, now }).exempted;
+  };
+  const { exemptions } = decide([], NOW);
+  if (exemptions.length === 0) return null;
+  return decide(exemptions, NOW + 2_000).remove.map(({ name }) => name);
+}
+
+const RECREATE = { replicas: 1, strategy: { type: 'Recreate' } };
+const volumeMounts = [{ name: 'data', mountPath: '/data' }];
+const template = {
+  spec: { containers: [{ name: 'db', volumeMounts }], volumes: [{ name: 'data' }] },
+};
+
+for (const [fault, removed, title] of [
+  [{}, ['db-1'], 'a sidecar that keeps crashing is left out, even if it runs in another pod'],
+  [{ state: { terminated: { exitCode: 255 } } }, ['db-1'], 'so is one of another architecture'],
+  [
+    { state: { waiting: { reason: 'CreateContainerError' } }, restartCount: 0 },
+    ['db-1'],
+    'so is one that cannot be created',
+  ],
+  [{ restartCount: 1 }, null, 'two crashes are not enough'],
+  [{ unreadySeconds: 29, phase: 'Running' }, null, 'a short outage is not enough'],
+  [{ phase: 'Running' }, ['db-1'], 'a pod is replaced if its sidecar fails after the start'],
+  [{ phase: 'Running', spec: RECREATE }, ['db-1'], 'so is an only pod, which is down already'],
+  [{ phase: 'Running', spec: { ...RECREATE, template } }, [], 'a pod that has data stays'],
+  [{ phase: 'Running', kind: 'StatefulSet' }, [], "a StatefulSet's running pod stays"],
+  [{ kind: 'StatefulSet' }, ['db-1'], 'a pod whose app has not started has no state to lose'],
+] as const)
+  test(title, () => assert.deepEqual(removeFor(fault), removed));

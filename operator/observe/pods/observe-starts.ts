@@ -12,6 +12,7 @@ import type { Pod } from '../../../lib/workloads/pods.ts';
 import { templateName } from '../../../lib/workloads/templates.ts';
 import type { Workload } from '../../../lib/workloads/workloads.ts';
 import type { ObserveContext } from '../observe-context.ts';
+import { findHarm } from '../workloads/observe-deliveries.ts';
 import { newestTemplates, type Workloads } from '../workloads/observe-workloads.ts';
 import { isAlive } from './selected-pods.ts';
 
@@ -27,7 +28,7 @@ const REFUSALS_UNRELATED_TO_PIN = /exceeded quota|failed quota|violates PodSecur
 export function observeStarts(
   policy: ReloadPolicy,
   { templates, selected, workloadOf }: Pick<Workloads, 'templates' | 'selected' | 'workloadOf'>,
-  context: Pick<ObserveContext, 'isLabelled' | 'now'>,
+  context: Pick<ObserveContext, 'isLabelled' | 'now' | 'shapeOf' | 'classOf'>,
 ): Starts {
   const usesPins = alwaysReplacesPods(policy);
   const isNamespaceLabelled = context.isLabelled(policy.metadata.namespace);
@@ -47,10 +48,14 @@ export function observeStarts(
       const workload = workloadOf(owner.key);
       if (workload !== undefined && lacksPods(workload, ownerPods))
         pollAt = context.now() + EVENT_POLL_MS;
+      const holdsState =
+        workload !== undefined &&
+        pods.some(({ trouble }) => trouble?.isSidecar) &&
+        findHarm(policy, withoutOutageHarms(workload), context) !== null;
       return [
         {
           template,
-          pods: pods.map((pod) => startingPod(pod, policy)),
+          pods: pods.map((pod) => startingPod(pod, policy, holdsState)),
           refused: readRefusal(workload, usesPins),
         },
       ];
@@ -65,17 +70,9 @@ export function observeStarts(
   };
 }
 
-/**
- * Another owner has no template, so one exemption covers all its pods. A fault of the sidecar
- * counts only while nothing else runs in the pod, because the pod is then deleted.
- */
+/** Another owner has no template, so one exemption covers all its pods. */
 function describeOtherOwner(policy: ReloadPolicy, activePods: readonly Pod[]): StartingWorkload {
-  const pods = activePods.map((pod) => {
-    const { phase, firstReadyAt, initializing, trouble } = pod;
-    const isIdle = phase === 'Pending' && firstReadyAt === undefined && initializing === undefined;
-    const noImage = isIdle && trouble?.isSidecar ? trouble.message : null;
-    return { ...startingPod(pod, policy), noImage };
-  });
+  const pods = activePods.map((pod) => startingPod(pod, policy, true));
   return { template: policy.metadata.name, pods, refused: null };
 }
 
@@ -93,7 +90,7 @@ function readRefusal(
   return isUnrelated ? null : { since: stuckSince, message: stuck };
 }
 
-function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
+function startingPod(pod: Pod, policy: ReloadPolicy, holdsState: boolean): StartingPod {
   const {
     uid,
     name,
@@ -121,7 +118,21 @@ function startingPod(pod: Pod, policy: ReloadPolicy): StartingPod {
     begunAt,
     starts: mostRestarted?.starts ?? [],
     trouble: mayBeOurFault ? trouble.message : null,
-    noImage: trouble?.isSidecar && trouble.cause === 'outside' ? trouble.message : null,
+    ...(trouble?.isSidecar && {
+      sidecarFault: { message: trouble.message, isPull: trouble.cause === 'outside' },
+    }),
+    ...(holdsState && !isIdle(pod) && { hasState: true }),
     ...(trouble?.lacksShell && { lacksShell: true }),
   };
+}
+
+/** Nothing but our sidecar has run in the pod. */
+function isIdle({ phase, firstReadyAt, initializing }: Pod): boolean {
+  return phase === 'Pending' && firstReadyAt === undefined && initializing === undefined;
+}
+
+/** A pod that is down already needs no spare pod, and its successor finds the data of its claim. */
+function withoutOutageHarms(workload: Workload): Workload {
+  const { needsAllPods: _, hasWritableClaim: __, ...others } = workload;
+  return { ...others, surge: 1 };
 }

@@ -22,7 +22,6 @@ const aPod = (changes: Partial<StartingPod> = {}): StartingPod => ({
   begunAt: AT - 60_000,
   starts: [AT - 60_000, AT - 59_000, AT - 48_000],
   trouble: 'container app ended with exit code 100',
-  noImage: null,
   ...changes,
 });
 /** The fields of a pod that is Ready after `starts` starts. */
@@ -248,7 +247,7 @@ test('a workload is exempted while the sidecar image cannot be pulled, even if o
     starts: [],
     begunAt: null,
     trouble: null,
-    noImage: 'the image is not there',
+    sidecarFault: { message: 'the image is not there', isPull: true },
   });
   const pods = [aPod({ ...ready(), uid: 'web-3' }), noImage];
   assert.deepEqual(decide({ pods, now: AT - 1 }), [null, []], 'the registry may be down briefly');

@@ -8,7 +8,7 @@
  * | ---------- | ------------------------------------ | --------------------------------- |
  * | Refused    | the API server refuses new pods      | when it accepts an unmanaged pod  |
  * | NotStarted | pods with the sidecar keep crashing  | when an unmanaged pod starts      |
- * | NoImage    | the sidecar's image cannot be pulled | at once                           |
+ * | NoImage    | the sidecar is not pulled, or fails  | at once                           |
  */
 
 import { isQuarantined } from '../../../lib/model/progress.ts';
@@ -26,6 +26,8 @@ import { currentRestart, liveRevision, loadState } from '../state/index.ts';
 
 /** A registry may be down for a moment. */
 const IMAGE_TIMEOUT_MS: Millis = 60_000;
+/** A sidecar that has crashed may come back. */
+const CRASH_TIMEOUT_MS: Millis = 30_000;
 /** A `NoImage` exemption lasts this long. */
 const IMAGE_RETRY_MS: Millis = 3_600_000;
 /** A refusal by the API server counts only after this time. */
@@ -127,18 +129,25 @@ function hasOtherConfig(
   return isEditedSince || (blamesSidecar && revisions.live !== revisions.stable);
 }
 
-/** When a refusal or a missing image will have lasted long enough to count. */
-function nextSymptomAt({ refused, pods }: StartingWorkload, now: Millis): Millis | null {
-  const times = pods
-    .filter(({ noImage }) => noImage !== null)
-    .map(({ bornAt }) => bornAt + IMAGE_TIMEOUT_MS);
+/** When a refusal or a fault of the sidecar will have lasted long enough to count. */
+function nextSymptomAt(
+  { refused, pods }: Omit<StartingWorkload, 'template'>,
+  now: Millis,
+): Millis | null {
+  const times = pods.map(sidecarFailsAt).filter(Number.isFinite);
   if (refused !== null) times.push(refused.since + REFUSAL_GRACE_MS);
   return earliestAfter(now, times);
 }
 
+/** When the fault of the pod's sidecar counts. Infinity if the sidecar has none. */
+function sidecarFailsAt({ sidecarFault, unreadySince, bornAt }: StartingPod): Millis {
+  if (sidecarFault === undefined) return Infinity;
+  return (unreadySince ?? bornAt) + (sidecarFault.isPull ? IMAGE_TIMEOUT_MS : CRASH_TIMEOUT_MS);
+}
+
 function findKnownCause({ pods }: StartingWorkload, now: Millis): Symptom | null {
-  const pulling = pods.find((pod) => pod.noImage !== null && now >= pod.bornAt + IMAGE_TIMEOUT_MS);
-  if (pulling) return { cause: 'NoImage', message: `the pod did not start: ${pulling.noImage}` };
+  const fault = pods.find((pod) => now >= sidecarFailsAt(pod))?.sidecarFault;
+  if (fault) return { cause: 'NoImage', message: `the pod did not start: ${fault.message}` };
   // Each failed hook takes the pod's grace period, so three starts could take many minutes.
   const pod = pods.find(({ lacksShell }) => lacksShell);
   return pod ? { cause: 'NotStarted', message: `the pod did not start: ${pod.trouble}` } : null;
@@ -202,7 +211,8 @@ function judgeExemption(
     return (exemption.cause === 'Refused' ? judgeAdmission : judgeStart)(exemption, pods, now);
   // The successors of deleted pods are unmanaged only once the webhook has seen the exemption.
   if (now < webhookKnowsAt) return planWith(exemption, { wakeAt: webhookKnowsAt });
-  return planWith(exemption, { remove: failedManagedPods(pods) });
+  const wakeAt = nextSymptomAt({ pods, refused: null }, now);
+  return planWith(exemption, { remove: failedManagedPods(pods, now), wakeAt });
 }
 
 /** Proved if the API server accepts an unmanaged pod. Cleared by a managed pod, or by a timeout. */
@@ -233,7 +243,7 @@ function judgeStart(
   const restartsWithoutSidecar = startedUnmanaged.some(({ starts }) => starts.length > 1);
   if (startsWithSidecar || restartsWithoutSidecar) return planWith(cleared);
   if (startedUnmanaged.length > 0)
-    return planWith({ ...exemption, verdict: 'Proved' }, { remove: failedManagedPods(pods) });
+    return planWith({ ...exemption, verdict: 'Proved' }, { remove: failedManagedPods(pods, now) });
 
   // These are deleted, so that their successors get the sidecar again.
   const failedUnmanaged = unmanaged.filter(hasFailedToStart);
@@ -247,7 +257,7 @@ function judgeStart(
   const settleTimes = pods.flatMap(({ readySince }) =>
     readySince === null ? [] : readySince + SETTLED_MS,
   );
-  const remove = unmanaged.length > 0 ? [] : failedManagedPods(pods).slice(0, 1);
+  const remove = unmanaged.length > 0 ? [] : failedManagedPods(pods, now).slice(0, 1);
   return planWith(exemption, { wakeAt: earliestAfter(now, settleTimes), remove });
 }
 
@@ -259,8 +269,9 @@ function planWith(
   return { exemptions: [exemption], remove, wakeAt };
 }
 
-function failedManagedPods(pods: readonly StartingPod[]): readonly StartingPod[] {
-  const cannotStart = (pod: StartingPod) => pod.noImage !== null || pod.lacksShell === true;
+function failedManagedPods(pods: readonly StartingPod[], now: Millis): readonly StartingPod[] {
+  const cannotStart = (pod: StartingPod) =>
+    (now >= sidecarFailsAt(pod) && !pod.hasState) || pod.lacksShell === true;
   return pods.filter((pod) => pod.isManaged && (hasFailedToStart(pod) || cannotStart(pod)));
 }
 

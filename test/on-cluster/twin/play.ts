@@ -240,7 +240,7 @@ async function waitForStart(context: Context, viewAll: () => readonly Twins[], g
  * Deletes such pods so that they are created again, and returns whether there were any.
  */
 async function deleteEarlyPods(stage: Stage, namespace: string, git: Commit): Promise<boolean> {
-  if (mustKeepItsPods(git) || git.reads === 'nothing') return false;
+  if (mustKeepItsPods(git) || git.reads === 'nothing' || git.memory > 0) return false;
   const early = listWorkloads(git)
     .flatMap((name) => stage.view(namespace, name).pods)
     .filter(({ isManaged }) => !isManaged);

@@ -284,6 +284,10 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   'day-with-sidecar': {
     story: 'replicas=2 policy=sidecar : bad-edit rest edit rest release+image',
   },
+  // The sidecar would be killed at each start, and the app would wait for it.
+  'sidecar-cannot-start': {
+    story: 'replicas=2 policy=sidecar memory=24 : scale=3 10 release+image',
+  },
   'day-with-autoscaler': {
     story: 'replicas=2 hpa=1 : bad-edit scale=4 rest release+image scale=2',
   },

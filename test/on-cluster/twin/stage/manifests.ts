@@ -141,7 +141,7 @@ export function podSpec(git: Commit, { namespace, isSham }: Placement): object {
 
 /** The objects beside the workload that both twins have from the start. */
 export function surroundings(shape: Shape): readonly Manifest[] {
-  const { pdb, quota, claim, hpa } = shape;
+  const { pdb, quota, memory, claim, hpa } = shape;
   const objects = [];
   for (const name of listWorkloads(shape)) {
     if (hpa > 0) objects.push(autoscaler(shape, name));
@@ -152,6 +152,10 @@ export function surroundings(shape: Shape): readonly Manifest[] {
   if (claim > 0) {
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } };
     objects.push(manifest('v1', 'PersistentVolumeClaim', 'data', { spec }));
+  }
+  if (memory > 0) {
+    const limits = [{ type: 'Container', max: { memory: `${memory}Mi` } }];
+    objects.push(manifest('v1', 'LimitRange', 'web', { spec: { limits } }));
   }
   if (quota > 0)
     objects.push(manifest('v1', 'ResourceQuota', 'web', { spec: { hard: { pods: quota } } }));

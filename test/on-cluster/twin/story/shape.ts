@@ -19,7 +19,7 @@ export const STRATEGIES = {
 
 /**
  * ../README.md explains each word. `minReady`, `slow` and the bakes are seconds, and `quota`
- * counts pods.
+ * counts pods. `memory` is in MiB.
  */
 export type Shape = Readonly<z.output<typeof Shape>>;
 const Shape = z.strictObject({
@@ -36,6 +36,7 @@ const Shape = z.strictObject({
   pdb: oneOf('none', 'min1', 'max1', 'max0'),
   hpa: count(0),
   quota: count(0),
+  memory: count(0),
   claim: count(0),
   reads: oneOf('volume', 'env', 'nothing'),
   extra: count(0),
