@@ -192,6 +192,12 @@ export const ReloadStatus = z.object({
     .object({
       pod: z.string().max(253).describe("The pod's name."),
       container: z.string().max(63).describe("The container's name."),
+      masked: z
+        .boolean()
+        .optional()
+        .describe(
+          "Whether the operator knew all values of the pod's Secrets, and has hidden them. Otherwise the log is shown only on request.",
+        ),
       encrypted: z
         .object({
           data: z.string().max(32_768).describe('The lines, encrypted with AES-256-GCM.'),

@@ -13,8 +13,11 @@ const REVISION = '9c01d2e4b6a83f2a';
 const MESSAGE =
   'web-1 refused 9c01d2e4: container app ended during the command; kubectl logs -n shop web-1 -c app --previous may say why';
 
+/** `secret` answers the user's request for the pod's Secret. */
+type Given = { readonly secret?: (() => Promise<object>) | null; readonly options?: object };
+
 /** The operator has kept no log, and the kubelet has restarted the app, which is Ready again. */
-function explainCrash(exitedAfterMs: number) {
+function explainCrash(exitedAfterMs: number, { secret = null, options = {} }: Given = {}) {
   const failure = { reason: 'PodRefused', revision: REVISION };
   const failureTime = new Date(STARTED_AT + 1000).toISOString();
   const status = {
@@ -32,15 +35,15 @@ function explainCrash(exitedAfterMs: number) {
   const containers = [{ name: 'app', ready: true, starts: [], endedAt: null, lastExit }];
   const pod = { name: 'web-1', namespace: 'shop', readySince: 1, unreadySince: null, containers };
   const kube = {
-    get: async () => null,
+    get: async (path: string) => (path.endsWith('/secrets/db') ? await secret?.() : null),
     watch: async (_: string, { query }: CallOptions) =>
       Readable.from([query?.['previous'] ? 'fatal: no workers' : 'config loaded']),
   };
   return readFailure(
     { kube, namespace: 'shop' } as unknown as Cluster,
     { ...aPolicy(healthy), status } as unknown as ReloadPolicy,
-    [pod as unknown as Pod],
-    {},
+    [{ ...pod, refersTo: secret ? ['Secret/db'] : [] } as unknown as Pod],
+    options,
   );
 }
 
@@ -55,4 +58,21 @@ test('an exit before or long after the rollout does not explain its failure', as
     const { log, details } = await explainCrash(exitedAfterMs);
     assert.deepEqual([log, details.filter((it) => it.includes('exited'))], [null, []]);
   }
+});
+
+test("a log that is read from a pod hides the pod's Secret", async () => {
+  const metadata = { labels: { 'fleetreload.dev/copy': 'revision' } };
+  const secret = async () => ({ metadata, data: { password: btoa('workers') } });
+  const explanation = await explainCrash(1000, { secret });
+  assert.equal(explanation.why, 'the app logged: fatal: no ***');
+  assert.doesNotMatch(JSON.stringify(explanation), /workers/);
+});
+
+test('a user who may not read the Secret gets the log only on request', async () => {
+  const secret = () => Promise.reject(new Error('forbidden'));
+  const unasked = await explainCrash(1000, { secret });
+  assert.doesNotMatch(JSON.stringify(unasked), /workers/);
+  assert.match(unasked.details.join(), /kubectl reload get web -n shop --show-log/);
+  const asked = await explainCrash(1000, { secret, options: { isLogRequested: true } });
+  assert.equal(asked.why, 'the app logged: fatal: no workers');
 });

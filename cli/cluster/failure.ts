@@ -20,7 +20,8 @@ import {
 } from '../../lib/policy/explain.ts';
 import { readChange } from '../../lib/policy/last-edit.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import { oneLine } from '../../lib/text/one-line.ts';
+import { readSecretMask } from '../../lib/sources/secret-mask.ts';
+import { mayQuote, oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import {
   type AppLog,
@@ -35,11 +36,17 @@ import { findReload } from './objects.ts';
 import { isReady, listPods } from './pods.ts';
 
 /** `log` is null unless the user may read it. */
-export type ReadExplanation = Explanation & { readonly log: AppLog | null };
+export type ReadExplanation = Explanation & {
+  readonly log: AppLog | null;
+  /** There is a log, but it may show a Secret, and the user has not asked for it. */
+  readonly isLogWithheld?: true;
+};
 
 type ReadOptions = Pick<Evidence, 'isOnPage'> & {
   /** The output may reach people who have no right to the pod's log, as in a pipeline. */
   readonly hidesLog?: boolean;
+  /** The user has asked for the log, even if it may show a Secret. */
+  readonly isLogRequested?: boolean | undefined;
 };
 
 const KUBELET_LAG_MS = 10_000;
@@ -48,7 +55,7 @@ const KUBELET_LAG_MS = 10_000;
 export async function readExplanation(
   cluster: Cluster,
   policy: ReloadPolicy,
-  { isOnPage, hidesLog = false }: ReadOptions = {},
+  { isOnPage, hidesLog = false, isLogRequested }: ReadOptions = {},
 ): Promise<ReadExplanation> {
   const { phase, conditions = [] } = policy.status ?? {};
   const plain = { ...explain(policy, { isOnPage }), log: null };
@@ -61,7 +68,7 @@ export async function readExplanation(
   const hasFailed =
     findFailedRollout(policy) !== null || reason === 'PreflightFailed' || reason === 'PodsFailing';
   // No pod has got an edit that preflight has held.
-  const options = { isOnPage, hidesLog: hidesLog || reason === 'PreflightFailed' };
+  const options = { isOnPage, isLogRequested, hidesLog: hidesLog || reason === 'PreflightFailed' };
   const found = hasFailed ? await readFailure(cluster, policy, pods, options) : plain;
   return { ...found, details: [...mountErrors, ...found.details] };
 }
@@ -70,7 +77,7 @@ export async function readFailure(
   cluster: Cluster,
   policy: ReloadPolicy,
   pods: readonly Pod[],
-  { isOnPage, hidesLog }: ReadOptions,
+  { isOnPage, hidesLog, isLogRequested }: ReadOptions,
 ): Promise<ReadExplanation> {
   const { name, namespace } = policy.metadata;
   const rollout = findFailedRollout(policy);
@@ -103,6 +110,11 @@ export async function readFailure(
   );
   if (log instanceof Problem)
     return withoutLog(`The app's log is not shown: ${oneLine(log.message)}`);
+  if (log !== null && !log.isMasked && !isLogRequested) {
+    const command = ` To see it, run kubectl reload get ${name} -n ${namespace} --show-log`;
+    const note = `The app's log may show a Secret that we cannot hide.${isOnPage ? '' : command}`;
+    return { ...withoutLog(note), isLogWithheld: true };
+  }
   const appLine = findCauseLine(log?.lines ?? []);
   return { ...explainWith(appLine), log };
 }
@@ -158,20 +170,23 @@ function findFailedRollout({ status = {} }: ReloadPolicy): number | null {
  */
 async function readAppLog(
   { kube, namespace }: Cluster,
-  { spec }: ReloadPolicy,
+  policy: ReloadPolicy,
   kept: EncryptedLog | undefined,
   pods: readonly Pod[],
   crash: Crash | null,
 ): Promise<AppLog | null> {
-  if (kept !== undefined) return { ...kept, lines: await decryptLog(kube, namespace, kept) };
-  if (crash !== null)
-    return await readFailedLog(kube, crash.pod, { named: crash.container, since: crash.at });
-  const failing = pods.find((pod) => !isReady(pod) && pod.begunAt !== undefined);
-  if (failing === undefined) return null;
-  const named = targetContainer(spec.handle);
+  if (kept !== undefined)
+    return { ...kept, isMasked: kept.masked, lines: await decryptLog(kube, namespace, kept) };
+  const pod = crash?.pod ?? pods.find((it) => !isReady(it) && it.begunAt !== undefined);
+  if (pod === undefined) return null;
+  const named = crash?.container ?? targetContainer(policy.spec.handle);
   // The kubelet may notice an exit some seconds late.
-  const since = (failing.unreadySince ?? 0) - KUBELET_LAG_MS;
-  return await readFailedLog(kube, failing, { named, since });
+  const since = crash?.at ?? (pod.unreadySince ?? 0) - KUBELET_LAG_MS;
+  const { mask, isMasked } = await readSecretMask(kube, pod);
+  const log = await readFailedLog(kube, pod, { named, since }, undefined, mask);
+  // Only the operator knows the values that it has sent to a sidecar.
+  const hasSentSecret = (pod.managed || pod.sidecars !== undefined) && !mayQuote(policy);
+  return { ...log, isMasked: isMasked && !hasSentSecret };
 }
 
 /** The log that the operator has kept for a failed rollout, or why it cannot be shown. */

@@ -47,7 +47,6 @@ import {
   renderStructured,
   renderTable,
   renderTree,
-  type Screen,
 } from '../show/screen.ts';
 import { done, Misuse, misused, type Outcome, toProblem } from '../terminal/outcome.ts';
 import {
@@ -295,7 +294,7 @@ function sayGaps({ blindSpots, gap }: ProtectionRow): string {
   return [...blindSpots, withCommand].filter(Boolean).join('; ');
 }
 
-type GetOptions = ListOptions & { readonly watch?: true };
+type GetOptions = ListOptions & { readonly watch?: true; readonly showLog?: true };
 
 export const get = multiClusterCommand<GetOptions>(
   {
@@ -309,11 +308,15 @@ export const get = multiClusterCommand<GetOptions>(
         '-w, --watch',
         'watch until Ctrl-C: a terminal shows the current state, a pipe gets a line for each change',
       ),
+      new Option(
+        '--show-log',
+        "show the app's log even if it may have a Secret that we cannot hide",
+      ),
       ...LIST_OPTIONS,
     ],
   },
   withServiceState(async (call) => {
-    const { cluster, args, screen } = call;
+    const { cluster, args } = call;
     const { watch: shouldWatch, allNamespaces, output } = call.options;
     const [name] = args;
     if (name === undefined)
@@ -325,9 +328,9 @@ export const get = multiClusterCommand<GetOptions>(
           )
         : await showChange(call);
     if (allNamespaces) return misused('a name needs one namespace: use -n in place of -A');
-    if (shouldWatch) return await watch(cluster, name, screen);
+    if (shouldWatch) return await watch(call, name);
     const text = output && renderStructured(await getPolicy(cluster, name), output);
-    return done(text ?? (await renderPolicyTree(cluster, name, screen)));
+    return done(text ?? (await renderPolicyTree(call, name)));
   }),
   async (call) => {
     const isList = call.args.length === 0 && !call.options.watch;
@@ -340,7 +343,8 @@ export const get = multiClusterCommand<GetOptions>(
 const REDRAW_INTERVAL_MS = 1000;
 
 /** Redraws the policy until Ctrl-C. */
-async function watch(cluster: Cluster, name: string, screen: Screen): Promise<Outcome> {
+async function watch(call: ClusterCall<GetOptions>, name: string): Promise<Outcome> {
+  const { cluster, screen } = call;
   const interrupted = new AbortController();
   process.once('SIGINT', () => interrupted.abort());
   // `rows` is null if stdout is not a terminal.
@@ -352,7 +356,7 @@ async function watch(cluster: Cluster, name: string, screen: Screen): Promise<Ou
     draw(
       screen.rows === null
         ? renderSummary(await getPolicy(cluster, name))
-        : await renderPolicyTree(cluster, name, screen, screen.columns ?? undefined),
+        : await renderPolicyTree(call, name, screen.columns ?? undefined),
     );
     await sleep(REDRAW_INTERVAL_MS, null, { signal: interrupted.signal }).catch(() => {});
   }
@@ -364,9 +368,8 @@ async function watch(cluster: Cluster, name: string, screen: Screen): Promise<Ou
  * `maxColumns` cuts the lines below it.
  */
 async function renderPolicyTree(
-  cluster: Cluster,
+  { cluster, screen, options }: ClusterCall<GetOptions>,
   name: string,
-  screen: Screen,
   maxColumns?: number,
 ): Promise<string> {
   const policy = await getPolicy(cluster, name);
@@ -374,7 +377,7 @@ async function renderPolicyTree(
   const [reload, pods, explanation] = await Promise.all([
     rollout === 0 ? null : findReload(cluster, `${policy.metadata.name}-${rollout}`),
     observePods(cluster, policy).catch(problemIfForbidden),
-    readExplanation(cluster, policy),
+    readExplanation(cluster, policy, { isLogRequested: options.showLog }),
   ]);
   const tree = renderTree(buildPolicyTree({ policy, reload, pods, explanation }), screen);
   return tree + joinLines(renderLog(explanation).map((line) => line.slice(0, maxColumns)));

@@ -73,7 +73,7 @@ export const wait = multiClusterCommand<Options>(
       ),
       new Option(
         '--show-log',
-        "quote the app's error also if the output is not a terminal. A log may contain credentials",
+        "quote the app's error also if the output is not a terminal, or if it may have a Secret that we cannot hide",
       ),
       timeoutOption('how long to wait at most', '10m'),
     ],
@@ -178,7 +178,10 @@ async function explainFailure(
   const hidesLog = !options.showLog && !isTerminal;
   // An error while reading the details must not hide the verdict.
   const readOnce = () =>
-    readExplanation(cluster, policy, { hidesLog }).catch(() => ({ ...explain(policy), log: null }));
+    readExplanation(cluster, policy, { hidesLog, isLogRequested: options.showLog }).catch(() => ({
+      ...explain(policy),
+      log: null,
+    }));
   const readWithLog = async () => {
     const found = await readOnce();
     return found.log === null ? null : found;

@@ -27,7 +27,7 @@ const KEY_IN_ANSWER = /the key is ([0-9a-f]{64})/;
 export async function encryptLog(
   kube: Pick<Kube, 'create'>,
   { namespace, name, uid }: Readonly<Record<'namespace' | 'name' | 'uid', string>>,
-  { pod, container, lines }: AppLog,
+  { pod, container, lines, isMasked = false }: AppLog,
 ): Promise<EncryptedLog> {
   const key = randomBytes(32);
   const { metadata } = await kube.create<KubeObject>(pathOf(LOG_KEYS, { namespace }), {
@@ -41,7 +41,7 @@ export async function encryptLog(
   });
   const data = encrypt(lines.join('\n'), key);
   const encrypted = { data, keyName: metadata.name, keyVersion: metadata.resourceVersion };
-  return { pod, container, encrypted };
+  return { pod, container, ...(isMasked && { masked: true }), encrypted };
 }
 
 /** Returns the lines of a log. Throws if the user does not get its key. */

@@ -2,6 +2,7 @@
 
 import { text as textOf } from 'node:stream/consumers';
 import { type Kube, PODS, pathOf, type Query } from '../kube/client.ts';
+import type { Mask } from '../text/mask.ts';
 import { firstLine } from '../text/one-line.ts';
 import type { Container } from './containers.ts';
 import type { Pod } from './pods.ts';
@@ -10,6 +11,8 @@ export type AppLog = {
   readonly pod: string;
   readonly container: string;
   readonly lines: readonly string[];
+  /** All values that the pod's Secrets have had are hidden. */
+  readonly isMasked?: boolean | undefined;
 };
 
 type LogClient = Pick<Kube, 'watch'>;
@@ -87,13 +90,16 @@ export async function readFailedLog(
   pod: Pod,
   suspicion: Suspicion = {},
   sinceSeconds?: number,
+  mask: Mask = (line) => line,
 ): Promise<AppLog> {
   const failed = findFailedContainer(pod, suspicion);
   const container = failed.container?.name ?? '';
   // A container that runs again has the crash in its previous log.
   const previous = failed.exit !== undefined && failed.container?.endedAt === null;
   const log = await readTail(kube, pod, { container, previous, sinceSeconds });
-  const lines = KUBELET_ERROR.test(log) ? [LOST_LOG] : selectLines(log.replaceAll(COLOUR, ''));
+  const lines = KUBELET_ERROR.test(log)
+    ? [LOST_LOG]
+    : selectLines(log.replaceAll(COLOUR, ''), mask);
   return { pod: pod.name, container, lines };
 }
 
@@ -121,7 +127,7 @@ async function readTail(kube: LogClient, pod: PodName, query: Query): Promise<st
  * reduced to its tail and the last errors before it, because a stack trace or later requests may
  * have pushed the real error out of the tail.
  */
-function selectLines(text: string): string[] {
+function selectLines(text: string, mask: Mask): string[] {
   const all = text.split('\n').filter((line, i, lines) => line.trim() && line !== lines[i - 1]);
   const earlier = all.slice(0, -TAIL_LINES);
   // The frames of a stack trace are indented.
@@ -130,7 +136,7 @@ function selectLines(text: string): string[] {
     all.length <= LOG_LINES_MAX
       ? all
       : [...errors.slice(-MAX_EARLIER_ERRORS), ...all.slice(earlier.length)];
-  return selected.map((line) => firstLine(line, MAX_LINE_LENGTH));
+  return selected.map((line) => firstLine(mask(line), MAX_LINE_LENGTH));
 }
 
 /** Reads a container's log, and removes colours. */

@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import type { CallOptions } from '../../lib/kube/client.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
+import { COPY_LABEL } from '../../lib/sources/revisions.ts';
 import type { Observed } from '../observe/observe.ts';
 import { encryptFailedLog, keepFailedLog, withLogCommands } from './app-log.ts';
 import { type Context, createLeaderCache } from './context.ts';
@@ -16,6 +17,7 @@ function aRefusal(handle: object, container: object = {}, marks: object = {}): O
   return {
     policy: { metadata: { uid: 'p', namespace: 'shop', name: 'web' }, spec: { handle } },
     pods: new Map([['u', pod]]),
+    contents: [],
     situation: {
       pods: [
         {
@@ -78,6 +80,44 @@ test('the log of a failed canary is encrypted, even if its pod uses no Secret', 
   assert.equal(kept?.log.encrypted.keyName, 'key');
   assert.doesNotMatch(JSON.stringify(kept), /hunter2/);
 });
+
+const BORN = '2026-11-02T10:00:00Z';
+const aSecret = (metadata: object) => ({
+  metadata: { creationTimestamp: BORN, ...metadata },
+  data: { token: btoa('live-token') },
+});
+const EDITED = { managedFields: [{ time: '2026-11-02T10:00:01Z' }] };
+
+for (const [get, marks, isMasked, when] of [
+  [async () => aSecret({}), {}, true, 'its Secret is unedited'],
+  [
+    async () => aSecret({ ...EDITED, labels: { [COPY_LABEL]: 'stable' } }),
+    {},
+    true,
+    'it has a copy',
+  ],
+  [async () => aSecret(EDITED), {}, false, 'its Secret has had another value'],
+  [async () => aSecret({}), { hasOutsideSecret: true }, false, 'it has a CSI volume'],
+  [async () => null, {}, false, 'its Secret is gone'],
+  [() => Promise.reject(new Error('forbidden')), {}, false, 'its Secret cannot be read'],
+] as const)
+  test(`the log of a pod counts as ${isMasked ? 'masked' : 'unsafe'} if ${when}`, async () => {
+    const refusal = aRefusal({ fileWatch: {} });
+    const pod = { ...refusal.pods.get('u'), bornAt: Date.parse(BORN), refersTo: ['Secret/api'] };
+    const contents = ['old-password', 'new-password'].map((value) => ({
+      sources: [{ kind: 'Secret', files: [{ bytes: Buffer.from(value) }] }],
+    }));
+    const observed = { ...refusal, pods: new Map([['u', { ...pod, ...marks }]]), contents };
+    const log = `was old-password\n${'.'.repeat(290)} new-password\nsent live-token`;
+    const kube = { get, watch: async () => Readable.from([log]) };
+    const context = { kube, cache: createLeaderCache(Date.now), now: Date.now };
+
+    const failed = { reason: 'PodRefused', message: '' } as const;
+    await keepFailedLog(observed as never, { ...ROLLING, failed }, context as never);
+    const kept = context.cache.logsToEncrypt.get('p')?.log ?? assert.fail();
+    assert.equal(kept.isMasked === true, isMasked);
+    assert.doesNotMatch(kept.lines.join(), isMasked ? /old-|new-|live-/ : /old-|new-/);
+  });
 
 for (const [pin, expected, title] of [
   [undefined, 32, 'the log of a reloaded pod begins with this rollout'],

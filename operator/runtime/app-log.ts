@@ -11,6 +11,7 @@ import { KubeError } from '../../lib/kube/errors.ts';
 import type { Measured, Progress, TargetPod } from '../../lib/model/situation.ts';
 import { encryptLog } from '../../lib/policy/encrypted-log.ts';
 import { REFUSAL_FILE } from '../../lib/protocol/command-loop.ts';
+import { readSecretMask } from '../../lib/sources/secret-mask.ts';
 import { mayQuote } from '../../lib/text/one-line.ts';
 import { findFailedContainer, readFailedLog } from '../../lib/workloads/pod-log.ts';
 import { commandMountPath } from '../../lib/workloads/pod-marks.ts';
@@ -111,10 +112,12 @@ export async function keepFailedLog(
     ? Math.ceil(Math.max(0, now() - startedAt) / 1000) + LOG_MARGIN_SECONDS
     : undefined;
   const suspicion = describeSuspicion(observed, chosen);
-  const log = await readFailedLog(kube, pod, suspicion, sinceSeconds).catch(() => null);
+  const delivered = observed.contents.flatMap(({ sources }) => sources);
+  const { mask, isMasked } = await readSecretMask(kube, pod, delivered);
+  const log = await readFailedLog(kube, pod, suspicion, sinceSeconds, mask).catch(() => null);
   if (!log || log.lines.length === 0) return;
-  const lines = [...quoteShapes(situation.measured), ...log.lines];
-  cache.logsToEncrypt.set(policy.metadata.uid, { rollout, log: { ...log, lines } });
+  const lines = [...quoteShapes(situation.measured).map(mask), ...log.lines];
+  cache.logsToEncrypt.set(policy.metadata.uid, { rollout, log: { ...log, lines, isMasked } });
 }
 
 /** The log lines that a gate has found too often. Its verdict may not quote them. */

@@ -439,6 +439,9 @@ spec:
                       description: The container's name.
                       type: string
                       maxLength: 63
+                    masked:
+                      description: Whether the operator knew all values of the pod's Secrets, and has hidden them. Otherwise the log is shown only on request.
+                      type: boolean
                     encrypted:
                       description: The last log lines and the errors before them. `kubectl reload get` decrypts them for users who are allowed to read the pod's log.
                       type: object

@@ -6,7 +6,7 @@ import { h } from './dom.mjs';
 /** @import { ReadExplanation } from '../../cluster/failure.ts' */
 
 /** @param {Explanation & Partial<ReadExplanation>} explanation */
-export function explanation({ what, why, next, details, log }) {
+export function explanation({ what, why, next, details, log, isLogWithheld }) {
   return h(
     'section.explanation',
     { 'aria-live': 'polite' },
@@ -14,6 +14,7 @@ export function explanation({ what, why, next, details, log }) {
     why && h('p.why', {}, h('b', {}, 'Why: '), why),
     next && h('p.step', {}, h('b', {}, 'Next step: '), next),
     details.map((sentence) => h('p.detail', {}, sentence)),
+    isLogWithheld && h('button', { type: 'button', 'data-show-log': true }, 'Show the log'),
     log &&
       log.lines.length > 0 &&
       h(

@@ -34,6 +34,8 @@ const state = {
   compared: /** @type {{ rollout: number, until: string } | null} */ (null),
   logged: /** @type {number | null} */ (null),
   filter: '',
+  /** The failure whose log the user has asked for: see {@link describeFailure}. */
+  shownLog: '',
 };
 /** @type {ReturnType<typeof createFetcher<ReadExplanation>>} */
 const fetchExplanation = createFetcher(draw);
@@ -220,12 +222,22 @@ function comparedRollout(policy) {
  * The explanation with the app's own error, once the server has read that.
  * @param {PolicyView} policy
  */
-function explain({ namespace, name, phase, history: all, explanation: ofStatus }) {
+function explain(policy) {
+  const { namespace, name, phase, history: all, explanation: ofStatus } = policy;
   if (phase === 'Healthy') return ofStatus;
   const version = [all[0], Math.floor(now() / EXPLANATION_REFRESH_MS)];
   const query = new URLSearchParams({ namespace, policy: name });
+  if (state.shownLog === describeFailure(policy)) query.set('log', 'true');
   const answer = fetchExplanation(`/explanation?${query}`, ofStatus, version);
   return answer !== null && 'what' in answer ? answer : ofStatus;
+}
+
+/**
+ * A click on "Show the log" is no consent for another policy, or for a later rollout.
+ * @param {PolicyView} policy
+ */
+function describeFailure({ namespace, name, history: all }) {
+  return `${namespace}/${name} ${all[0]?.rollout}`;
 }
 
 /** @param {PolicyView} policy */
@@ -304,7 +316,7 @@ document.addEventListener('click', ({ target }) => {
   const { dataset } =
     closest(
       target,
-      '[data-policy], [data-pod], [data-compare], [data-log], [data-action], [data-close]',
+      '[data-policy], [data-pod], [data-compare], [data-log], [data-action], [data-close], [data-show-log]',
     ) ?? {};
   if (dataset === undefined) return;
   if (dataset.policy !== undefined) {
@@ -320,6 +332,7 @@ document.addEventListener('click', ({ target }) => {
     actionDialog.close();
     return refreshActions();
   }
+  if (dataset.showLog !== undefined && policy) state.shownLog = describeFailure(policy);
   if (dataset.pod !== undefined) state.pod = dataset.pod;
   if (dataset.log !== undefined) state.logged = Number(dataset.log);
   if (dataset.compare !== undefined && policy)

@@ -5,10 +5,15 @@
  */
 
 import assert from 'node:assert/strict';
+import { readExplanation } from '../../../cli/cluster/failure.ts';
+import { getPolicy } from '../../../cli/cluster/objects.ts';
 import { CANARY, hitsIn } from '../../support/canary.ts';
 import { collectClusterText } from '../../support/cluster-text.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { appConfig, nodeKind } from '../../support/node-kind.ts';
+import { plugin } from '../../support/plugin.ts';
+import { createUser } from '../../support/plugin-user.ts';
+import { containerOf, createShop, workloadOf } from '../../support/shop.ts';
 import { storiesOf, story } from '../../support/story.ts';
 import { makeAnew, type TestApp } from '../../support/test-app.ts';
 
@@ -46,6 +51,48 @@ withSecret(
     assert.deepEqual(hitsIn(outputs), []);
   },
 );
+
+story('an app logs its password, and no output of ours shows it', async (stage) => {
+  const { namespace, cluster } = stage;
+  const shop = await createShop(stage, { waves: [{ upTo: 1, bake: '10m' }, { upTo: '100%' }] });
+  await shop.protect();
+  // The pod's own log has the password, so it must not contain CANARY.
+  const secretOf = (password: string) => {
+    const stringData = { password, token: 'live-t0ken' };
+    return { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData };
+  };
+  const script = `[ "$password" = g00d-pass ] && exec httpd -f -p 8080
+    echo "sent $(printf "app:$token" | base64)"; echo "FATAL: no login at pg://app:$password@db?t=$token"; exit 1`;
+  const web = workloadOf('web', { replicas: 3 });
+  const app = { ...containerOf('web'), command: ['sh', '-c', script] };
+  web.spec.template.spec.containers = [
+    { ...app, envFrom: [{ secretRef: { name: 'db' } }] } as never,
+  ];
+  await shop.apply(secretOf('g00d-pass'), web);
+  await shop.isWhole(3);
+  await shop.wait('all pods are protected', () => shop.status().pods?.protected === 3);
+  await shop.apply(secretOf('wr0ng-pass'));
+  await shop.wait('it is rolled back', () => shop.status().outcome === 'RolledBack');
+  await shop.wait('the log is kept', async () =>
+    /keyName/.test(await shop.run('get', 'reloads', '-o=json')),
+  );
+
+  const name = 'deployment-web';
+  const kubeconfig = await createUser(namespace, 'viewer', 'view');
+  const here = { kube: cluster.kube, namespace };
+  const onPage = await readExplanation(here, await getPolicy(here, name), { isOnPage: true });
+  const quoting = [JSON.stringify(onPage)];
+  const others = [await shop.run('get', 'reloadpolicies,reloads,events', '-o=json')];
+  const ask = async (...args: string[]) => {
+    const { stdout, stderr } = await plugin([...args, name], { kubeconfig });
+    return stdout + stderr;
+  };
+  quoting.push(await ask('get'), await ask('wait', '--show-log'));
+  others.push(await ask('history'), await ask('history', '-o=json'), await ask('get', '-o=json'));
+  for (const text of quoting) assert.match(text, /FATAL: no login at pg:\/\/app:\*{3}@db\?t=\*{3}/);
+  const values = new RegExp(`g00d-pass|wr0ng-pass|live-t0ken|${btoa('app:live-t0ken')}`);
+  for (const text of [...quoting, ...others]) assert.doesNotMatch(text, values);
+});
 
 story(
   'the search finds a canary planted in a ConfigMap, as text or in base64',
