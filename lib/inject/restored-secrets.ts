@@ -1,7 +1,7 @@
 /**
  * A restore brings back pods, often before their policy. The backup usually lacks our copies of
- * their Secrets, and a password may have been replaced since. So such a pod reads the user's Secret,
- * as it would without us.
+ * their Secrets, and a password may have been replaced since. So such a pod reads the user's
+ * Secret, as it would without us.
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';

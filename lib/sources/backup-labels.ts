@@ -16,8 +16,8 @@ export const BACKUP_LABEL =
   /(^|\/)(no-?)?backups?$|(exclu|skip|ignore|disable|not-).*backup|(backup|velero|kasten|k10|trilio|stash[.]|k8up|cloudcasa|stork).*(exclu|skip|ignore|disable)/i;
 
 /**
- * Each copy of a Secret has these. The Secret itself may be excluded by its name, or by a label that
- * we do not know.
+ * Each copy of a Secret has these. The Secret itself may be excluded by its name, or by a label
+ * that we do not know.
  */
 export const BACKUP_EXCLUSIONS: Labels = {
   'velero.io/exclude-from-backup': 'true',

@@ -6,8 +6,8 @@ import { until } from './until.ts';
 
 /**
  * Deletes the app, its policy and our copies. The returned function restores some kinds as a backup
- * tool does: without the status, the uids, the owners and generateName. `hasAllCopies` is for a tool
- * that ignores our exclusion labels.
+ * tool does: without the status, the uids, the owners and generateName. `hasAllCopies` is for a
+ * tool that ignores our exclusion labels.
  */
 export async function backUpAndDelete({ namespace, pods }: StartingWorkload, hasAllCopies = false) {
   type Item = { kind: string; metadata: { name: string; labels?: object; annotations?: object } };

@@ -94,7 +94,7 @@ type Fault = {
   readonly spec?: object;
 };
 
-/** Plans twice for a workload with a Ready pod and one whose sidecar fails. Returns the deletions. */
+/** Plans twice for a Ready pod and one whose sidecar fails. Returns the deletions. */
 function removeFor({ state = OOM, restartCount = 2, unreadySeconds = 30, ...given }: Fault) {
   const { phase = 'Pending', kind = 'Deployment', spec = {} } = given;
   const metadata = { name: 'db', uid: 'w', resourceVersion: '1' };
