@@ -194,3 +194,27 @@ test('only 32 pods of a namespace wait at once, which leaves capacity for other 
   // 32 of the 100 pods are still waiting.
   assert.deepEqual(finished, Array(68).fill('flood'));
 });
+
+for (const [label, names] of [
+  ['pod-template-hash', ['web-7d9c5b-x2k4f', 'web-7d9c5b-q8z7m']],
+  ['controller-revision-hash', ['web-0', 'web-1']],
+] as const)
+  test(`of the restored pods ${names.join(' and ')}, only the first waits for a policy`, async () => {
+    const clock = turnedClock();
+    const policiesFor = createPolicyFinder({ known: () => [], list: async () => [], clock });
+    const waits = async (pod: PodManifest) => {
+      let isAnswered = false;
+      void policiesFor('shop', pod).then(() => (isAnswered = true));
+      await advance(clock, 100);
+      const hasWaited = !isAnswered;
+      await advance(clock, 3000);
+      return hasWaited;
+    };
+    const restored = (name: string) => ({
+      ...webPod,
+      metadata: { name, labels: { [label]: '7d9c5b' } },
+    });
+    assert.equal(await waits(restored(names[0])), true);
+    assert.equal(await waits(restored(names[1])), false);
+    assert.equal(await waits(webPod), true, "the restored workload's first pod");
+  });

@@ -144,11 +144,15 @@ export function awaitsFirstReconcile({ status }: ReloadPolicy): boolean {
 
 /**
  * The name prefix that all pods of a workload share, such as `web-`, without the template's hash.
+ * Restored pods have only a name. They share a wait of their own, so that the first pod of the
+ * restored workload still gets one.
  */
-function namePrefixOf({ metadata: { name, generateName, labels } = {} }: PodManifest): string {
+function namePrefixOf({ metadata: { name = '', generateName, labels } = {} }: PodManifest): string {
   const hash = labels?.[TEMPLATE_HASH] ?? labels?.[ARGO_HASH_LABEL];
-  const prefix = generateName ?? name ?? '';
-  return hash === undefined ? prefix : prefix.replace(`${hash}-`, '');
+  if (generateName !== undefined)
+    return hash === undefined ? generateName : generateName.replace(`${hash}-`, '');
+  const hadController = (hash ?? labels?.['controller-revision-hash']) !== undefined;
+  return hadController ? `restored/${name.slice(0, name.lastIndexOf('-'))}` : name;
 }
 
 /**

@@ -86,9 +86,10 @@ function aWebhook(policy: ReloadPolicy, objects: Objects, token = 'token') {
   const clock = turnedClock();
   clock.turn(Date.now() - clock.now());
   const reads: string[] = [];
-  const get = async (path: string) => {
+  const get = async (path: string, { maxSize = Infinity }) => {
     const name = path.replace('/api/v1/namespaces/shop/configmaps/', '');
     reads.push(name);
+    if (JSON.stringify(objects[name] ?? {}).length > maxSize) throw new Error('too large');
     if (objects[name] instanceof Error) throw objects[name];
     return name in objects ? { data: await Promise.resolve(objects[name]) } : null;
   };
@@ -128,6 +129,14 @@ for (const [objects, expected, what] of [
   test(`after ${what}, a pod of a new template reads ${expected}`, async () => {
     assert.equal(await objectRead(aRefusingPolicy(), objects), expected);
   });
+
+test('a ConfigMap with more than 2 MiB of JSON is not parsed, and counts as unchanged', async () => {
+  const withNotes = (character: string) => ({
+    web: { ...FIX, notes: character.repeat(1_000_000) },
+  });
+  assert.equal(await objectRead(aRefusingPolicy(), withNotes('a')), 'web');
+  assert.equal(await objectRead(aRefusingPolicy(), withNotes('\u0001')), STABLE);
+});
 
 test('a pod of a known template stays on stable, and costs no read', async () => {
   const { admit, reads } = aWebhook(aRefusingPolicy(), { web: FIX });

@@ -51,6 +51,8 @@ type Search = {
 const MAX_READ_MS = 1_000;
 /** A ConfigMap may have 1 MiB, so few are read at once. */
 const MAX_READS = { perNamespace: 1, total: 4 };
+/** 1 MiB of usual text or of binary data fits. Escaped characters could take six times that. */
+const MAX_READ_BYTES = 2 << 20;
 const MAX_CACHE_ENTRIES = 10_000;
 /** The pods of a template share one answer for this long. */
 const SHARED_MS = 1_000;
@@ -82,14 +84,15 @@ export function createFixNotice({ kube, token, clock }: FixOptions): NoticeFixes
     return (await awaitUntil(answer, search.deadline, clock)) === true;
   }
 
-  /** A ConfigMap that cannot be read in time counts as unchanged, so the edit stays out. */
+  /** A ConfigMap that cannot be read within the limits counts as unchanged: the edit stays out. */
   async function haveAllChanged({ namespace, refused, deadline }: Search): Promise<boolean> {
     const knownToken = token();
     for (const entry of refused) {
       const timeoutMs = Math.floor(deadline - clock.now());
       if (knownToken === null || timeoutMs <= 0) return false;
       const path = sourcePath('ConfigMap', namespace, entry.object);
-      const object = await kube.get<SourceData>(path, { timeoutMs }).catch(() => null);
+      const limits = { timeoutMs, maxSize: MAX_READ_BYTES };
+      const object = await kube.get<SourceData>(path, limits).catch(() => null);
       if (!hasChanged(entry, object, { namespace, token: knownToken })) return false;
     }
     return true;
