@@ -577,15 +577,23 @@ test('a policy that only observes writes nothing but its status, and says what a
   ]);
 });
 
-for (const [why, handle, stable, expected] of [
+for (const [why, handle, stable, expected, paused = true] of [
   ['sidecars get the CA and the stable copy', { fileWatch: {} }, r1, ['CA', 'stable']],
   ['pinned pods get no CA and no stable copy', { restart: {} }, r1, []],
   ['an edit on hold gets the stable copy, for a restore', { restart: {} }, r2, ['stable']],
+  [
+    'so does a moving rollout, because most pods may be canaries',
+    { restart: {} },
+    r2,
+    ['stable'],
+    false,
+  ],
 ] as const)
   test(why, async () => {
     const written = new Set<string>();
+    const policy = aPausedPolicy(handle, stable);
     const { reconcileOnce } = setUp(
-      aPausedPolicy(handle, stable),
+      { ...policy, spec: { ...policy.spec, paused } },
       { publishCa: async () => (written.add('CA'), null) },
       {
         writeStable: async ({ updatesOnly }: StableOwner) => (

@@ -210,6 +210,7 @@ test('a policy without a stable revision adopts the revision that most pods are 
   for (const [pods, why] of [
     [[canary, pinned(r1), pinned(r1)], 'most pods have it'],
     [[canary, pinned(r1)], 'the older of two pods has it'],
+    [[pinned(r2, { bornAt: 0 }), pinned(r1)], 'a restore has created the canary first'],
     [[unhealthy, unhealthy, pinned(r1)], 'the pods that have another one are not Ready'],
     [
       [unhealthy, pinned(r1, { isDetached: true })],

@@ -152,8 +152,8 @@ async function listUnedited(
 }
 
 /**
- * Loads the copy of each source that most serving pods are pinned to. In a tie the older pod wins,
- * because the newer one may be the canary of a bad edit.
+ * Loads the copy of each source that most serving pods are pinned to. In a tie, a possible canary
+ * loses: the pod that has the source's present content, or else the newer one.
  */
 async function loadPinned(
   namespace: string,
@@ -168,7 +168,8 @@ async function loadPinned(
   const { pinsOf } = indexReferences(refs);
   const found: SourceContent[] = [];
   for (const source of sources) {
-    const pin = mostFrequent(pinsOf(source));
+    const isPresent = (it: string) => Number(digestIn(it) === source.digest);
+    const pin = mostFrequent(pinsOf(source).toSorted((a, b) => isPresent(a) - isPresent(b)));
     if (pin === undefined) continue;
     const digest = digestIn(pin);
     const copy =
