@@ -1306,6 +1306,9 @@ spec:
                       description: Config that the app only reads at startup. Editing it replaces the pods, while any other edit reloads them.
                       type: object
                       properties:
+                        auto:
+                          description: Whether pods are also replaced if a reload is not enough. If the canary does not read an edit, all pods are replaced. If it reads files that nothing has checked, it alone is replaced. This also replaces pods that hold state. It cannot see that an app applies only a part of a file.
+                          type: boolean
                         keys:
                           description: Source keys that require a restart, such as listen.conf. Use * as a wildcard, as in listen.*.
                           type: array
@@ -1341,8 +1344,8 @@ spec:
                             - rule: self.matches("^([0-9]{1,5}(h|m|s|ms))+$") && duration(self) >= duration('1s') && duration(self) <= duration('1h')
                               message: timeout must be a duration between 1s and 1h, in a format such as 30s or 1h30m
                       x-kubernetes-validations:
-                        - rule: has(self.keys) || self.variables
-                          message: restartOn must specify keys or set variables to true
+                        - rule: has(self.keys) || self.variables || (has(self.auto) && self.auto)
+                          message: restartOn must specify keys, or set auto or variables to true
                         - rule: "!has(self.sources) || self.variables"
                           message: restartOn.sources can only be set when variables is true
                   x-kubernetes-validations:

@@ -92,7 +92,10 @@ const READ = changed(SETTINGS, 'Read');
 const STARTED = { started: { stable: { revision: R2 } } };
 const OF_VERSION = { verifiedSource: 'ConfigMap/web' };
 const PROFILED = { profiled: ['ConfigMap/web'] };
-const BY_PHRASES = { gates: [{ kind: 'answers', name: 'refusal', isRejection: true }] };
+const BY_PHRASES = {
+  ...PROFILED,
+  gates: [{ kind: 'answers', name: 'refusal', isRejection: true }],
+};
 const MOUNTED = { refersTo: ['Secret/db'] };
 const BOOTED = { proof: 'Booted' };
 
@@ -104,15 +107,15 @@ for (const [code, why, given] of [
   ['Confirmed', 'a verified key covers its own source', { policy: OF_VERSION, running: { proof: 'Confirmed', reads: changed('configmaps/web/page.html', 'Unknown') } }],
   ['Confirmed', 'new workers cover a file that is read on request', { running: { proof: 'Confirmed', reads: changed(SETTINGS, 'Read', PASSWORD, 'Unknown') } }],
   ['NotSeenRead', 'a log line says nothing of a password that alone has changed', { running: { logLine: 'Found', reads: changed(PASSWORD, 'Unknown') } }],
-  ['Confirmed', 'a log line covers the only source', { input: { hasOneSource: true }, running: { logLine: 'Found', reads: changed(SETTINGS, 'Unknown') } }],
+  ['Confirmed', 'a log line covers the only source', { policy: { hasOneSource: true }, running: { logLine: 'Found', reads: changed(SETTINGS, 'Unknown') } }],
   ['Confirmed', 'a log line counts where a command hides the reads', { policy: { isBlindToStart: true }, running: { logLine: 'Found', reads: changed(SETTINGS, 'Unknown') } }],
   ['Confirmed', 'a log line counts without inotify', { running: { logLine: 'Found', reads: { ...changed(SETTINGS, 'Unknown'), isBlind: true } } }],
   ['NotSeenRead', 'the password of an earlier edit was never seen read', { progress: CHECKED, running: { reads: { ...READ, files: [...READ.files, { file: PASSWORD, state: 'Unknown', isEarlier: true }] } } }],
   ['ReadAndValid', 'the edit changes none of its files', { progress: CHECKED, running: { reads: { ...changed(), isSame: true } } }],
-  ['Unchecked', "nobody has read the log for a profile's phrases", { policy: BY_PHRASES, input: PROFILED, running: { reads: READ } }],
-  ['Confirmed', "the log had none of a profile's phrases", { policy: BY_PHRASES, input: PROFILED, progress: { evidence: [{ revision: R2, isAccepted: true }] }, running: { reads: READ } }],
-  ['Confirmed', 'a profile judges the reload', { input: PROFILED, running: { reads: { ...READ, isShared: true } } }],
-  ['Unchecked', 'a profile covers only its own sources', { input: PROFILED, running: { reads: changed(PASSWORD, 'Read') } }],
+  ['Unchecked', "nobody has read the log for a profile's phrases", { policy: BY_PHRASES, running: { reads: READ } }],
+  ['Confirmed', "the log had none of a profile's phrases", { policy: BY_PHRASES, progress: { evidence: [{ revision: R2, isAccepted: true }] }, running: { reads: READ } }],
+  ['Confirmed', 'a profile judges the reload', { policy: PROFILED, running: { reads: { ...READ, isShared: true } } }],
+  ['Unchecked', 'a profile covers only its own sources', { policy: PROFILED, running: { reads: changed(PASSWORD, 'Read') } }],
   ['ReadAndValid', 'another pod has started on the files', { progress: STARTED, running: { reads: READ } }],
   ['ReadAndValid', 'a missing log line leaves the other evidence', { progress: CHECKED, running: { reads: READ, logLine: 'Missing' } }],
   ['NotSeenRead', 'a removed key shows no read', { progress: CHECKED }],

@@ -174,6 +174,7 @@ async function askOperator(raw: NamedWorkload, secret: object | null, fields: ob
     shapeOf: () => protectable.shape,
     classOf() {},
     bindingClassIn: () => null,
+    deliveryIn: () => undefined,
     discovery: createDiscovery({ get: async () => secret as never }, () => '1', SEES_ALL),
     policies: { get: () => entry, list: () => [entry] },
     pods: { list: () => selected },

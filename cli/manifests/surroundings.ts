@@ -17,6 +17,7 @@ import { findBans } from '../../lib/policy/binding-bans.ts';
 import { bindingClassOf, classNamedBy, readProtectable } from '../../lib/policy/protection.ts';
 import { type ClassLookup, readClass } from '../../lib/policy/read-policy.ts';
 import { type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
+import { DELIVERY_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import {
   type RawWorkload,
   stripWorkload,
@@ -36,6 +37,7 @@ export type Surroundings = {
   /** The class that the Namespace names. */
   readonly className?: string | null;
   readonly bindingClass?: string | null;
+  readonly namespaceDelivery?: string | undefined;
 };
 
 export type AnyObject = SourceData & { readonly kind: string };
@@ -45,7 +47,7 @@ export function collectInput(
   kind: WorkloadKind,
   raw: RawWorkload,
   className: string,
-  { sources, hasAllSecrets, classOf, bindingClass = null }: Surroundings,
+  { sources, hasAllSecrets, classOf, bindingClass = null, namespaceDelivery }: Surroundings,
 ): DeliveryInput {
   const workload = stripWorkload(kind, raw);
   const { shape } = readProtectable(kind, raw);
@@ -61,6 +63,7 @@ export function collectInput(
     profiles: profilesOfClass(classOf(className)),
     categories,
     liveBan: findBans('', { classOf, bindingClassIn: () => bindingClass }).live,
+    namespaceDelivery,
   };
 }
 
@@ -86,6 +89,7 @@ export function indexSurroundings(
       classOf: (name) => classes.get(name),
       className: own ? classNamedBy(own.metadata) : null,
       bindingClass: own ? bindingClassOf(own.metadata) : null,
+      namespaceDelivery: own?.metadata.annotations?.[DELIVERY_ANNOTATION],
     };
   };
   const found = new Map<string, Surroundings>();

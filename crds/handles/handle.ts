@@ -139,6 +139,12 @@ const keyPattern = ruled(
 
 const RestartOn = ruled(
   z.object({
+    auto: z
+      .boolean()
+      .optional()
+      .describe(
+        'Whether pods are also replaced if a reload is not enough. If the canary does not read an edit, all pods are replaced. If it reads files that nothing has checked, it alone is replaced. This also replaces pods that hold state. It cannot see that an app applies only a part of a file.',
+      ),
     keys: setOf(z.array(keyPattern).min(1).max(64))
       .optional()
       .describe(
@@ -158,9 +164,9 @@ const RestartOn = ruled(
     timeout: restartTimeout(),
   }),
   {
-    cel: 'has(self.keys) || self.variables',
-    message: 'restartOn must specify keys or set variables to true',
-    holds: ({ keys, variables }) => keys !== undefined || variables,
+    cel: 'has(self.keys) || self.variables || (has(self.auto) && self.auto)',
+    message: 'restartOn must specify keys, or set auto or variables to true',
+    holds: ({ auto = false, keys, variables }) => keys !== undefined || variables || auto,
   },
   {
     cel: '!has(self.sources) || self.variables',

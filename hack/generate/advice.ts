@@ -149,6 +149,10 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'The controller of a readiness gate, such as a load balancer, may need that long to notice a bad edit. Only the first wave waits for it. Wait, or run `kubectl reload promote POLICY`.',
   AwaitingReads:
     'The app read these files at its start, and has not read their new content. An app that polls needs only time. Otherwise the edit goes on after the bake, and the status says [`RestartNeeded`](#restartneeded).',
+  ProvingFiles:
+    'With `Auto`, the other pods reload after this bake. With `handle.check` or `verify.log`, no pod is replaced.',
+  ReplacingUnread:
+    'With `Auto`, an edit replaces the pods that do not read it. `kubectl reload get` says how each key arrived.',
   AwaitingReloadAndProbes:
     'Without `handle.verify`, the app may serve its old config until `handle.timeout`. Wait, or run `kubectl reload promote POLICY`. To shorten the wait, set `handle.verify`.',
   Watching:

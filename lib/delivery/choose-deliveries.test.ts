@@ -24,6 +24,7 @@ type Given = {
   readonly category?: SourceState;
   readonly profiles?: Profile[];
   readonly liveBan?: string;
+  readonly namespaceDelivery?: string;
 };
 
 const MOUNT = { name: 'config', mountPath: '/etc/app' };
@@ -70,6 +71,7 @@ function choose({
   category = 'config',
   profiles = [],
   liveBan,
+  namespaceDelivery,
 }: Given) {
   const container = { name: 'app', image: 'shop', volumeMounts: [MOUNT] };
   const containers = [
@@ -86,6 +88,7 @@ function choose({
     profiles: profilesOfClass({ profiles }),
     categories: new Map([['ConfigMap/web', category]]),
     liveBan: liveBan ?? null,
+    namespaceDelivery,
   });
   return { ...deliveries, fields: toPolicyFields(deliveries, shape) };
 }
@@ -232,6 +235,42 @@ for (const [value, pattern] of [
     assert.match(mistake ?? '', pattern);
     assert.equal(harm, 'InvalidAnnotation');
   });
+
+const STATEFUL = { owner: workloadId('StatefulSet', 'web') };
+
+for (const [title, given, deliveries, isAuto] of [
+  ['an unknown app', {}, 'Watch', true],
+  ['an unknown app with a variable', { app: PASSWORD }, 'Watch Restart', true],
+  ['a subPath', { app: SUB_PATH }, 'Restart', false],
+  ['nginx', { app: NGINX }, 'Reload', true],
+  ['a program that watches', { app: TRAEFIK }, 'Watch', true],
+  ['a pod that cannot have the sidecar', { pod: { hostPID: true } }, 'Restart', false],
+  ['a certificate', { category: 'certificate' }, 'Live', false],
+  ['a StatefulSet', { workload: STATEFUL }, 'Watch', false],
+  ['nginx in a StatefulSet', { app: NGINX, workload: STATEFUL }, 'Reload', false],
+  ['a StatefulSet with a subPath', { app: SUB_PATH, workload: STATEFUL }, 'NextStart', false],
+] satisfies [string, Given, string, boolean][])
+  test(`with Auto, ${title} gets ${deliveries}, ${isAuto ? 'and may be replaced' : 'without restartOn.auto'}`, () => {
+    for (const asked of [
+      { annotations: deliveryAnnotation('Auto') },
+      { namespaceDelivery: 'Auto' },
+    ]) {
+      const { sources, mistake, fields } = choose({ ...given, ...asked });
+      const { restartOn } = (fields.handle ?? {}) as { restartOn?: { auto?: true } };
+      assert.deepEqual(
+        [sources.map(({ delivery }) => delivery).join(' '), restartOn?.auto === true, mistake],
+        [deliveries, isAuto, null],
+      );
+    }
+  });
+
+test("a workload's delivery wins over Auto on its namespace, which takes no other value", () => {
+  const own = choose({ annotations: deliveryAnnotation('Watch'), namespaceDelivery: 'Auto' });
+  assert.deepEqual(own.fields.handle, { fileWatch: {} });
+  const { sources, mistake } = choose({ namespaceDelivery: 'Watch' });
+  assert.equal(sources[0]?.delivery, 'Restart');
+  assert.match(mistake ?? '', /can only be Auto/);
+});
 
 test('one policy has the watched file and the password, and reads the log for a refusal', () => {
   assert.partialDeepStrictEqual(choose({ app: { ...TRAEFIK, ...PASSWORD } }).fields, {

@@ -23,6 +23,7 @@ import type { Workload } from '../workloads/workloads.ts';
 import type { ConfigShape, SourceUse } from './config-shape.ts';
 import {
   type AskedDeliveries,
+  type AskedDelivery,
   annotationProblem,
   NOTHING_ASKED,
   parseDeliveryAnnotation,
@@ -58,6 +59,8 @@ export type DeliveryInput = {
   readonly liveBan?: string | null;
   /** The sources that change faster than pods can be replaced for them. */
   readonly tooFast?: readonly string[];
+  /** The annotation `fleetreload.dev/delivery` of the Namespace. */
+  readonly namespaceDelivery?: string | undefined;
   /** The harm of another workload of the same policy. */
   readonly sharedHarm?: Harm;
 };
@@ -69,6 +72,8 @@ export type Deliveries = {
   readonly sources: readonly SourceDelivery[];
   /** Why no serving pod is replaced for an edit. Null if pods may be replaced. */
   readonly harm: Harm | null;
+  /** Pods that have not loaded an edit are replaced. */
+  readonly isAuto?: boolean;
   readonly programs: readonly KnownProgram[];
   /** The program that the sidecar tells to reload, if a source has that delivery. */
   readonly reloaded: KnownProgram | null;
@@ -118,7 +123,9 @@ function chooseWithAnnotations(input: DeliveryInput, banned: readonly string[] =
 
   const parsed = readAnnotations(input, reloaded);
   const mistake = parsed instanceof Problem ? parsed.message : null;
-  const asked = parsed instanceof Problem ? NOTHING_ASKED : parsed;
+  const ofNamespace = input.namespaceDelivery?.trim() === 'Auto' ? 'Auto' : null;
+  const asked: AskedDeliveries =
+    parsed instanceof Problem ? NOTHING_ASKED : { ...parsed, forAll: parsed.forAll ?? ofNamespace };
   // The author may have meant to forbid restarts, so a mistake must not cause one.
   const harm =
     harmOfReplacing(workload, programs) ??
@@ -131,17 +138,26 @@ function chooseWithAnnotations(input: DeliveryInput, banned: readonly string[] =
   const sources = withoutMixedWaits(
     shape.uses.map((use) => ({ source: use.source, ...chooseForSource(use, factsFor(use)) })),
   );
+  const asksForAuto = ({ source }: SourceDelivery) => findAsked(source, asked) === 'Auto';
+  const isAuto = harm === null && sources.filter(needsSidecar).some(asksForAuto);
   return {
     sources,
     harm: remainingHarm(harm, sources),
+    ...(isAuto && { isAuto }),
     programs,
     reloaded: hasDelivery(sources, 'Reload') ? reloaded : null,
     mistake: mistake ?? describeIgnoredEntry(facts),
   };
 }
 
-/** The message for an annotation that names a source which is never rolled out, or null. */
-function describeIgnoredEntry({ asked, categories }: Facts): string | null {
+function findAsked(source: string, { bySource, forAll }: AskedDeliveries): AskedDelivery | null {
+  return bySource.get(source) ?? forAll;
+}
+
+/** The message for an annotation that has no effect, or null. */
+function describeIgnoredEntry({ asked, categories, namespaceDelivery = '' }: Facts): string | null {
+  if (!['', 'Auto'].includes(namespaceDelivery.trim()))
+    return `the namespace's annotation ${DELIVERY_ANNOTATION} is ignored, because it can only be Auto. Annotate workloads with other deliveries`;
   for (const [source, delivery] of asked.bySource)
     if (delivery !== 'Live' && categories.get(source) === 'ignored')
       return `the annotation ${DELIVERY_ANNOTATION} is ignored for ${source}: the source is a credential, a lock, or belongs to a controller. Remove its entry from the annotation`;
@@ -173,17 +189,18 @@ function chooseForSource(use: SourceUse, facts: Facts): Choice {
   if (waitsUnasked && use.source.startsWith('Secret/'))
     return { delivery: 'Live', reason: 'SecretAtStart' };
   const obstacle = needsSidecar(choice) ? findObstacle(use, facts) : null;
-  // Fall back to Live rather than Restart: without Fleet Reload, an edit would not restart this
-  // app.
-  return obstacle === null ? choice : { delivery: 'Live', reason: obstacle };
+  if (obstacle === null) return choice;
+  // Without Fleet Reload, an edit would not restart this app. Only Auto has allowed that.
+  return { delivery: choice.reason === 'Auto' ? 'Restart' : 'Live', reason: obstacle };
 }
 
 /** Implements the table in docs/guides/protect.md. The first matching row wins. */
 function chooseFromTable(use: SourceUse, facts: Facts): Choice {
   const { shape, asked, programs, reloaded, harm } = facts;
 
-  const annotated = asked.bySource.get(use.source) ?? asked.forAll;
-  if (annotated !== null && isPossible(annotated, use, reloaded))
+  const annotated = findAsked(use.source, asked);
+  const isAuto = annotated === 'Auto';
+  if (annotated !== null && !isAuto && isPossible(annotated, use, reloaded))
     return { delivery: annotated, reason: 'Annotated' };
 
   // One bundle reaches every namespace, so no default may restart pods for it.
@@ -201,12 +218,21 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
 
   const forMount = isUpdatedByKubelet(use) ? chooseForMount(use, facts) : null;
   if (forMount !== null) return forMount;
+  const byAuto = isAuto ? chooseForAuto(use, reloaded) : null;
+  if (byAuto !== null) return { delivery: byAuto, reason: harm ?? 'Auto' };
   if (harm === null) return { delivery: 'Restart', reason: 'Replaceable' };
 
   // A signal would need a shared process namespace, so only an annotation chooses one.
   const hasEndpoint = reloaded?.endpoint != null && readsAsConfig(reloaded, use);
   if (hasEndpoint) return { delivery: 'Reload', reason: harm };
   return { delivery: use.directories.length > 0 ? 'Watch' : 'NextStart', reason: harm };
+}
+
+/** Null if no reload could bring the source to the app. */
+function chooseForAuto(use: SourceUse, reloaded: KnownProgram | null): Delivery | null {
+  // The known program's answer would also confirm the files of another container.
+  const delivery = reloaded === null ? 'Watch' : 'Reload';
+  return isPossible(delivery, use, reloaded) ? delivery : null;
 }
 
 /** The kubelet never updates a variable or a subPath, so those keep their rollouts. */
@@ -294,7 +320,11 @@ function supportsReload({ endpoint, profile }: KnownProgram): boolean {
 }
 
 /** Watch and Reload need a directory mount: variables and subPath mounts are never updated. */
-function isPossible(delivery: Delivery, use: SourceUse, reloaded: KnownProgram | null): boolean {
+function isPossible(
+  delivery: AskedDelivery,
+  use: SourceUse,
+  reloaded: KnownProgram | null,
+): boolean {
   const { directories } = use;
   if (delivery !== 'Reload') return delivery !== 'Watch' || directories.length > 0;
   if (reloaded === null || isRenderedAtStart(reloaded, use)) return false;
@@ -328,7 +358,7 @@ function readAnnotations(
   return uses.some((use) => isPossible(forAll, use, reloaded)) ? asked : impossibleDelivery(forAll);
 }
 
-function impossibleDelivery(delivery: Delivery): Problem {
+function impossibleDelivery(delivery: AskedDelivery): Problem {
   const reader = delivery === 'Reload' ? ', by a program whose profile can reload it' : '';
   return annotationProblem(
     `asks for ${delivery}, which needs a source that is mounted without subPath${reader}`,

@@ -3,16 +3,20 @@
  */
 
 import { withoutHash } from '../../crds/source.ts';
-import { DELIVERIES, type Delivery } from '../model/delivery.ts';
+import { DELIVERIES } from '../model/delivery.ts';
 import { cut } from '../text/cut.ts';
 import { Problem } from '../text/problem.ts';
 import { DELIVERY_ANNOTATION } from '../workloads/pod-marks.ts';
 import type { ConfigShape } from './config-shape.ts';
 
+/** `Auto` is no delivery: it asks for a reload where the default would be `Restart`. */
+const CHOICES = ['Auto', ...DELIVERIES] as const;
+export type AskedDelivery = (typeof CHOICES)[number];
+
 /** `bySource` has keys such as `ConfigMap/flags`. */
 export type AskedDeliveries = {
-  readonly forAll: Delivery | null;
-  readonly bySource: ReadonlyMap<string, Delivery>;
+  readonly forAll: AskedDelivery | null;
+  readonly bySource: ReadonlyMap<string, AskedDelivery>;
 };
 
 export const NOTHING_ASKED: AskedDeliveries = { forAll: null, bySource: new Map() };
@@ -21,13 +25,13 @@ export function parseDeliveryAnnotation({
   deliveryAnnotation,
   uses,
 }: ConfigShape): AskedDeliveries | Problem {
-  let forAll: Delivery | null = null;
-  const bySource = new Map<string, Delivery>();
+  let forAll: AskedDelivery | null = null;
+  const bySource = new Map<string, AskedDelivery>();
 
   for (const entry of deliveryAnnotation.split(',').filter((it) => it.trim() !== '')) {
     const at = entry.indexOf('=');
     const value = entry.slice(at + 1).trim();
-    const delivery = DELIVERIES.find((it) => it === value);
+    const delivery = CHOICES.find((it) => it === value);
     if (delivery === undefined) return annotationProblem(`has the unknown value ${quote(value)}`);
     if (at === -1) {
       forAll = delivery;
@@ -54,6 +58,6 @@ function quote(text: string): string {
 
 export function annotationProblem(what: string): Problem {
   return new Problem(
-    `the annotation ${DELIVERY_ANNOTATION} ${what}. Write one of ${DELIVERIES.join(', ')}, or a list such as "Restart, flags=Watch"`,
+    `the annotation ${DELIVERY_ANNOTATION} ${what}. Write one of ${CHOICES.join(', ')}, or a list such as "Restart, flags=Watch"`,
   );
 }

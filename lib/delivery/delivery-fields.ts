@@ -36,9 +36,14 @@ export function toPolicyFields(
   if (inSidecar.length === 0) return {};
 
   const restarted = usesWith('Restart').map(({ source }) => withoutHash(source));
+  const { isAuto: auto } = deliveries;
   const replacesPods =
-    hasPinnedPods || restarted.length > 0 || inSidecar.some(({ isVariable }) => isVariable);
-  const restartOn = { variables: true, ...(restarted.length > 0 && { sources: restarted }) };
+    auto || hasPinnedPods || restarted.length > 0 || inSidecar.some(({ isVariable }) => isVariable);
+  const restartOn = {
+    ...(auto && { auto }),
+    variables: true,
+    ...(restarted.length > 0 && { sources: restarted }),
+  };
   const refusal = findRefusalGate(deliveries.programs, inSidecar);
   return {
     sources: usesWith('Watch', 'Reload', 'Restart').map((it) =>

@@ -16,7 +16,11 @@ import { recognizePrograms } from './recognize-programs.ts';
 /** There is one input for each workload. Null if all of them can be replaced without harm. */
 export function chooseWithoutHandle(workloads: readonly DeliveryInput[]): Deliveries | null {
   const inputs = workloads.map(
-    (it): DeliveryInput => ({ ...it, shape: { ...it.shape, sidecarObstacle: 'NoHandle' } }),
+    (it): DeliveryInput => ({
+      ...it,
+      namespaceDelivery: undefined,
+      shape: { ...it.shape, sidecarObstacle: 'NoHandle' },
+    }),
   );
   const fragile = inputs
     .filter((it) => harmOfReplacing(it.workload, recognizePrograms(it.shape, it.profiles)) !== null)

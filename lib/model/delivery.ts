@@ -43,6 +43,7 @@ export const SIDECAR_OBSTACLES = {
 export const DELIVERY_REASONS = {
   ...HARMS,
   Annotated: 'its annotation says so',
+  Auto: 'it has Auto, so its pods are replaced only if the app does not read an edit',
   ReloaderContainer: 'a reloader container mounts the source',
   ProgramWatches: 'the program watches these files',
   ReloaderAnnotation: 'it asks Reloader for a restart',

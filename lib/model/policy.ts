@@ -30,6 +30,11 @@ export type Policy = {
   readonly verifiedSource?: string;
   /** A line in the app's log confirms a reload. */
   readonly verifiesLog?: true;
+  /** The sources whose reload a profile judges. */
+  readonly profiled?: readonly string[];
+  readonly hasOneSource?: boolean;
+  /** With `restartOn.auto`: a digest of the handle and the images, which decide what apps read. */
+  readonly auto?: string;
   /** The app watches its files, and may poll them. */
   readonly watchesFiles?: true;
   /** `preflight.command` checks each new edit. */

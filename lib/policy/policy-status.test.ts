@@ -218,6 +218,10 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
     live: fc.option(fc.constantFrom(...(['free', 'held', 'refused'] as const))),
     isBypassFree: fc.boolean(),
     evidence: fc.array(plainRecord({ revision, isValid: fc.boolean(), loggedUntil: at })),
+    arrivals: fc.constantFrom(null, {
+      setup: 'a',
+      keys: [{ file: 'configmaps/web/a', way: 'Unread' as const }],
+    }),
     seenEdit: fc.option(plainRecord({ revision, at })),
     stable: fc.option(revision),
     stableSince: fc.option(at),

@@ -15,7 +15,6 @@ import { isQuarantined } from '../../lib/model/progress.ts';
 import { FINDINGS } from '../../lib/model/public-status.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { earliest, latest } from '../../lib/model/words.ts';
-import { listProfiledSources } from '../../lib/policy/confirmation.ts';
 import { findFleetMistake } from '../../lib/policy/fleet-membership.ts';
 import { buildStatus, type StatusFacts } from '../../lib/policy/policy-status.ts';
 import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
@@ -298,7 +297,6 @@ function collectStatusInput(observed: Observed, context: ActContext): StatusInpu
     leftoverPins: observed.leftoverPins,
     startupSources: observed.startupSources,
     editedAt: reading.kind === 'present' ? latest([...reading.editedAt.values()]) : undefined,
-    profiled: listProfiledSources(policy, observed.deliveries?.sources ?? []),
     hasAskedForReloads: !isGenerated(policy) && !alwaysReplacesPods(policy),
     namespace: policy.metadata.namespace,
     pinCommand: `kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`,
@@ -316,7 +314,6 @@ function collectStatusInput(observed: Observed, context: ActContext): StatusInpu
     restless,
     deliveries: observed.deliveries?.sources ?? [],
     hasSources: policy.spec.sources.length > 0,
-    hasOneSource: reading.kind === 'present' && reading.observed.length === 1,
     mistake: observed.deliveries?.mistake ?? observed.ignoredLive,
     warnings: [
       ...(fleetMistake === null ? [] : [fleetMistake]),

@@ -43,7 +43,7 @@ const READS = { perNamespace: 4, total: 16 };
 const MIN_PAUSE_MS: Millis = 500;
 const MAX_PAUSE_MS: Millis = 5_000;
 const TIMEOUT_MS: Millis = 10_000;
-/** A busy node may not answer in time. A read that fails is repeated so often, even after the end. */
+/** A busy node may not answer in time. A failed read is repeated so often, even after the end. */
 const MAX_FAILED_ROUNDS = 6;
 /** A busy log is read in parts of 256 KiB. One round reads at most so many of each container. */
 const MAX_PARTS = 8;

@@ -85,6 +85,8 @@ export type ObserveContext = {
   readonly isLabelled: (namespace: string) => boolean;
   /** The class that all policies of the namespace must follow, or null. */
   readonly bindingClassIn: (namespace: string) => string | null;
+  /** The Namespace's annotation `fleetreload.dev/delivery`. */
+  readonly deliveryIn: (namespace: string) => string | undefined;
   readonly fleetLabelsOf: (namespace: string) => FleetLabels;
   readonly gates: Pick<
     Gates,

@@ -11,6 +11,7 @@ import { findUnseenDeletes, restart } from '../act/restart.ts';
 import { shieldPods } from '../act/shield-pods.ts';
 import { writeSets } from '../act/write-bounds.ts';
 import type { Observed } from '../observe/observe.ts';
+import { mayChangeDriver } from '../plan/move/index.ts';
 import type { Context } from './context.ts';
 
 /** The pause after a ReplicaSet could not be sized. */
@@ -34,10 +35,8 @@ export async function act(
   // With `restartOn`, whether an edit replaces pods is known only for revisions that this reconcile
   // has observed. A new revision waits for the next reconcile, which comes at once. So does an edit
   // that interrupts the adding of sidecars.
-  const { stable = null, candidate = null } = situation.progress ?? {};
-  const mayChangeDriver = restartOn !== undefined || observed.isAddingSidecars;
-  const hasNewRevision = progress.stable !== stable || progress.candidate !== candidate;
-  if (mayChangeDriver && hasNewRevision) return null;
+  const hasTwoDrivers = restartOn !== undefined || observed.isAddingSidecars;
+  if (hasTwoDrivers && mayChangeDriver(situation.progress, progress)) return null;
   const { uid } = policy.metadata;
   const { cache } = context;
   context.slots.hold(uid, adaptDeletions(observed, planned, context));

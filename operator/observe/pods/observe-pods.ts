@@ -23,6 +23,7 @@ import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { mayLeaveNow } from '../../plan/holds/index.ts';
 import { addsSidecarsNow } from '../../plan/move/index.ts';
+import { revisionOfDetached, withLoads } from '../../plan/pods/index.ts';
 import { isReleased, listUnpassedTemplates } from '../../plan/releases/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { findHarm, isOnlyPinned } from '../workloads/observe-deliveries.ts';
@@ -59,6 +60,7 @@ import { createLogLineReader } from './verify-log.ts';
 
 type ReconcileInput = {
   readonly policy: ReloadPolicy;
+  readonly planned: Situation['policy'];
   readonly progress: Progress | null;
   readonly workloads: Workloads;
   readonly reading: Reading;
@@ -141,8 +143,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     if (isLeaving) return leavingPod(pod, isOurs(pod), withLeavingHarm(policy, pod, input, harmOf));
     if (hasOldPin(policy, pod) && !isAddingSidecars)
       return { ...restartingPod(pod, input), ...(!usesReplacement && { managed: false }) };
-    const address = addresses.get(pod.uid);
-    const hasSidecar = address !== undefined;
+    const hasSidecar = addresses.has(pod.uid);
     const reloaded = () => ({
       hasSidecar,
       running: runningOf(pod),
@@ -159,10 +160,14 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     if (isReplacing) return reloadedPod(pod, reloaded(), input);
     if (usesReplacement) return restartingPod(pod, input);
     if (isReleased(progress, templateOfPod(pod))) return podOfRelease(pod, reloaded(), input);
+    return reloadingPod(pod);
+  };
+  const reloadingPod = (pod: Pod): TargetPod => {
+    const address = addresses.get(pod.uid);
     const report = context.link.report(address ?? '');
     const unchecked = sidecarPod(
       pod,
-      hasSidecar,
+      address !== undefined,
       report,
       input.topologyOf(pod),
       revisionNameOf,
@@ -171,6 +176,22 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     const sidecar = findSidecar(pod);
     const converted = withCrash(withAppReads(unchecked, pod, report, sidecar), pod, sidecar);
     return withLogLine(confirmsEarly ? withCommandProof(converted, confirms) : converted, pod);
+  };
+  const { planned, now } = reconcileInput;
+  const asSeen = pods.map(convertPod);
+  const mayHaveReloaded = planned.auto !== undefined && isReplacing && progress?.candidate != null;
+  const convertedPods = mayHaveReloaded
+    ? withLoads(asSeen, pods.map(reloadingPod), progress, { policy: planned, now })
+    : asSeen;
+  // With Auto, most pods have reloaded since their creation, so their pins say little.
+  const runningOfRemoved = (pod: Pod) => {
+    if (planned.auto === undefined) return undefined;
+    const running = context.link.report(addressesIn([pod], policy).get(pod.uid) ?? '')?.running;
+    if (!running) return undefined;
+    return revisionOfDetached(
+      { ...running, revision: revisionNameOf(running) ?? 'other' },
+      progress,
+    );
   };
   return {
     /** The link address of the policy's sidecar, by pod uid. */
@@ -181,15 +202,15 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     ...missing,
     isAddingSidecars,
     situation: {
-      pods: pods.map((pod) => {
-        const converted = withOwner(convertPod(pod), pod);
+      pods: pods.map((pod, i) => {
+        const converted = withOwner(convertedPods[i] as TargetPod, pod);
         if (pod.uid === progress?.started?.trial?.uid && isReplaceable(pod, input, harmOfRestart))
           return { ...converted, isReplaceable: true };
         // While sidecars are added, a pod without one is judged like a pod without a pin.
         const followsKubelet = readsLive(policy, pod) && !(isAddingSidecars && converted.managed);
         return followsKubelet ? { ...converted, readsLive: true } : converted;
       }),
-      removed: hasConflict ? [] : removedPods(selected, runningOf, input),
+      removed: hasConflict ? [] : removedPods(selected, runningOfRemoved, input),
       budgets: usesReplacement ? budgetsOver(pods, context.budgets.list(namespace)) : [],
       driver: usesReplacement ? 'replace' : 'reload',
       workloads: hasConflict ? [] : workloads.owners,
@@ -275,6 +296,7 @@ function judgeRestartOn(
     contents: isGenerated(policy) ? withCommonSources(contents) : contents,
     progress,
     selected: workloads.selected,
+    auto: reconcileInput.planned.auto,
   };
   const running = [...new Set(pods.map(runningOf))].filter((it) => it !== undefined);
   const isReplacing = isReplacedNow(restartOn, { ...input, running, hasOldPins });

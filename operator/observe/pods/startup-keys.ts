@@ -4,6 +4,7 @@
  */
 
 import type { RestartOn } from '../../../crds/handles/handle.ts';
+import { findArrivals } from '../../../lib/model/progress.ts';
 import type { Progress, Revision } from '../../../lib/model/situation.ts';
 import {
   pathOfSource,
@@ -14,7 +15,7 @@ import { compilePattern } from '../../../lib/sources/key-patterns.ts';
 import { isPin, pinnedName, withoutDigest } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
-import { replacesNow } from '../../plan/move/index.ts';
+import { replacesForAuto, replacesNow } from '../../plan/move/index.ts';
 import { isAlive } from './selected-pods.ts';
 
 type RestartInput = {
@@ -24,14 +25,20 @@ type RestartInput = {
   /** The revisions that pods run. */
   readonly running: readonly Revision[];
   readonly hasOldPins?: boolean;
+  /** See `Policy.auto`. */
+  readonly auto?: string | undefined;
 };
 
 /** For `handle.restartOn`: true if pods are replaced now, false if they reload. */
 export function isReplacedNow(
   restartOn: RestartOn,
-  { contents, progress, selected, running, hasOldPins = false }: RestartInput,
+  { contents, progress, selected, running, hasOldPins = false, auto }: RestartInput,
 ): boolean {
-  const startupKeysOf = startReader(restartOn, selected);
+  const isAuto = auto !== undefined && progress !== null;
+  if (isAuto && replacesForAuto(progress, running)) return true;
+  const arrivals = isAuto ? findArrivals(progress, { auto }) : [];
+  const unread = arrivals.filter(({ way }) => way === 'Unread').map(({ file }) => file);
+  const startupKeysOf = startReader(restartOn, selected, unread);
   return replacesNow({
     startOf: (revision) => {
       const content = contents.find(({ name }) => name === revision);
@@ -46,13 +53,15 @@ export function isReplacedNow(
 
 /**
  * Returns a function that reduces a revision's startup keys to one comparable value. The value has
- * digests of Secrets, so it must never be shown.
+ * digests of Secrets, so it must never be shown. `unreadFiles` are startup keys, too.
  */
 export function startReader(
   { keys = [], variables, sources: wholeSources = [] }: RestartOn,
   pods: readonly Pod[],
+  unreadFiles: readonly string[] = [],
 ): (content: RevisionContent) => string {
   const patterns = keys.map(compilePattern);
+  const unread = new Set(unreadFiles);
   const variablesOf = createKeyTest(variables ? pods.map((pod) => pod.variables ?? []) : []);
   const keysReadOf = createKeyTest(pods.map((pod) => pod.keysRead ?? []));
   const readsAllKeys = pods.length === 0 || pods.some((pod) => pod.keysRead === undefined);
@@ -66,7 +75,10 @@ export function startReader(
         return sourceFiles.filter(({ key }) => readsAllKeys || isRead(key));
       }
       return sourceFiles.filter(
-        ({ key }) => patterns.some((matchesKey) => matchesKey(key)) || isVariable(key),
+        ({ source, key }) =>
+          patterns.some((matchesKey) => matchesKey(key)) ||
+          isVariable(key) ||
+          unread.has(`${source}/${key}`),
       );
     });
     return startupFiles

@@ -37,7 +37,7 @@ import { type Discovery, listStableSources } from '../sources/discover.ts';
 
 export type DeliveryContext = Pick<
   ObserveContext,
-  'workloadOf' | 'shapeOf' | 'classOf' | 'bindingClassIn'
+  'workloadOf' | 'shapeOf' | 'classOf' | 'bindingClassIn' | 'deliveryIn'
 > & {
   readonly discovery: Pick<Discovery, 'stateOf'>;
   /** The labels of each node. An operator that is limited to some namespaces sees no nodes. */
@@ -153,6 +153,7 @@ async function collectInput(
     profiles,
     categories: sourceStates,
     liveBan,
+    namespaceDelivery: context.deliveryIn(namespace),
     tooFast: policy === undefined ? [] : listTooFast(policy),
   };
 }

@@ -4,8 +4,8 @@
  */
 
 import { type EditEvidence, findEvidence } from '../../../lib/model/progress.ts';
-import type { Gate, GateVerdict, Policy, Revision } from '../../../lib/model/situation.ts';
-import { unreportedPods } from '../pods/index.ts';
+import type { GateVerdict, Revision } from '../../../lib/model/situation.ts';
+import { findRefusalGate, unreportedPods } from '../pods/index.ts';
 import { isActive, isGoingBack, type State, type View } from '../state/index.ts';
 import { judgeGates } from './measured-gates.ts';
 import { findEndedBake, hasJudgedRequests } from './seen-signals.ts';
@@ -17,16 +17,11 @@ export function recordEvidence(before: View, after: State): State {
   return noteLogLines(before, noteNewEdit(before, noteBake(before, after)));
 }
 
-/** The gate that knows the phrases with which the program refuses a config. */
-export function findRefusalGate({ gates }: Policy): Gate | undefined {
-  return gates.find((it) => it.kind === 'answers' && it.isRejection);
-}
-
 /** Only the last start is remembered as such, and an undo may go back to an earlier one. */
 export function recordEarlierStart({ state: { started } }: View, after: State): State {
   const revision = started?.stable?.revision;
   if (revision === undefined || revision === after.started?.stable?.revision) return after;
-  return withRecord(after, { ...findEvidence(after, revision), revision, isValid: true });
+  return withEvidence(after, revision, { isValid: true });
 }
 
 function noteNewEdit(before: View, after: State): State {
@@ -36,9 +31,8 @@ function noteNewEdit(before: View, after: State): State {
   const isNew =
     before.stable !== null && revision !== before.stable && revision !== before.candidate;
   if (revision === undefined || !isNew) return after;
-  const known = findEvidence(after, revision) ?? { revision };
   const isValid = isActive(rollout) && !isGoingBack(rollout) && willBeChecked(before, revision);
-  return withRecord(after, { ...known, ...(isValid && { isValid }) });
+  return withEvidence(after, revision, { ...(isValid && { isValid }) });
 }
 
 /** Preflight checks an edit only before its first rollout. */
@@ -85,6 +79,10 @@ function noteLogLines({ situation, policy, now }: View, after: State): State {
   const isComplete =
     searched.every(({ logLine }) => logLine === 'Found') && unreportedPods(situation).length === 0;
   return hasNews && isComplete ? withRecord(after, { ...known, loggedUntil: now }) : after;
+}
+
+export function withEvidence(state: State, revision: Revision, news: Partial<EditEvidence>): State {
+  return withRecord(state, { revision, ...findEvidence(state, revision), ...news });
 }
 
 /** The record of stable stays, however many edits fail after it. */

@@ -1,12 +1,14 @@
 /**
  * Chooses between reloading and replacing, for an app that can reload. operator/observe/ calls this
- * before the plan is made. Such an app's pods are replaced in four cases:
+ * before the plan is made. Such an app's pods are replaced in these cases:
+ * - `handle.restartOn.auto` has found that a reload is not enough: see steps/auto-restart.ts.
  * - `handle.restartOn` lists a "startup key", such as the app's port, and that key is edited.
  * - `mode: Pin` asks to give the sidecar to pods that are older than the policy.
  * - An edit has more keys than the volumes of the pods' sidecars can take.
  * - The requests of the sidecars hide load from an autoscaler that is newer than the pods.
  */
 
+import { findEvidence, replacesOpenWave } from '../../../lib/model/progress.ts';
 import type { Progress, Revision } from '../../../lib/model/situation.ts';
 import { isActive, loadState } from '../state/index.ts';
 
@@ -45,6 +47,27 @@ export function replacesNow({
     .filter((revision) => revision != null)
     .map((revision) => startOf(revision) ?? revision);
   return new Set(startupValues).size > 1;
+}
+
+/** For `restartOn.auto`, beside the keys that it remembers. `running` are the pods' revisions. */
+export function replacesForAuto(progress: Progress, running: readonly Revision[]): boolean {
+  const { stable, candidate, earlier } = progress;
+  const needsRestart = (revision: Revision | null) =>
+    findEvidence(progress, revision)?.needsRestart;
+  // The way between stable and an earlier revision needs a restart if the way to stable did.
+  const isBeyondRestart = (revision: Revision) =>
+    needsRestart(revision) ||
+    (needsRestart(stable) && earlier.some((it) => it.revision === revision));
+  const others = [candidate ?? [], running].flat().filter((revision) => revision !== stable);
+  return replacesOpenWave(progress) || others.some(isBeyondRestart);
+}
+
+/** The driver was chosen for the progress before the plan, and may not fit the one after it. */
+export function mayChangeDriver(before: Progress | null, after: Progress): boolean {
+  const { stable = null, candidate = null } = before ?? {};
+  const leavesReplacedWave =
+    before !== null && replacesOpenWave(before) && !replacesOpenWave(after);
+  return after.stable !== stable || after.candidate !== candidate || leavesReplacedWave;
 }
 
 type SidecarNeed = {

@@ -17,6 +17,8 @@ export {
   retryWaitsUntil,
 } from './attempts.ts';
 export { cureProvedAt, hasStableRecovered, isCure, isStableDown } from './cure.ts';
+export { describeEdit, findRefusalGate } from './known-edit.ts';
+export { classifyLoad, type Load, revisionOfDetached, withLoads } from './loads.ts';
 export { countMissing, MAX_MISSING, missingPods } from './missing.ts';
 export { isNextStart, mayAwaitPerson, mayReplaceDespite, sayNextStart } from './next-start.ts';
 export { mayGetContentFirst, returnsOnOldTemplate } from './old-template.ts';

@@ -12,29 +12,23 @@
 import { parseFileName, sourceOfFile } from '../../../lib/model/file-names.ts';
 import { loadEndsAt } from '../../../lib/model/load-time.ts';
 import type { AppReads } from '../../../lib/model/pod.ts';
-import type { Millis, Pin, Revision, Running, TargetPod } from '../../../lib/model/situation.ts';
+import type { Millis, Pin, Running, TargetPod } from '../../../lib/model/situation.ts';
 import { VERDICTS, type VerdictCode } from '../../../lib/model/verdicts.ts';
+import type { KnownEdit } from './known-edit.ts';
 import { listUnreadFiles } from './reloading.ts';
 import { hasUnknownFiles, isCutOff, isUnreported } from './sidecar-reports.ts';
 import type { Clock } from './state.ts';
 
 /** What is known of the edit, and of the sources that pods read live. */
-export type Edit = {
-  /** The candidate, or stable between rollouts. Null if the policy only observes. */
-  readonly revision: Revision | null;
-  /** `check` or `preflight.command` has passed the files, or a pod has started on them. */
-  readonly isValid: boolean;
-  /** The app has logged that it rejects the files, and the edit went on regardless. */
-  readonly hasComplaint: boolean;
-  /** The sources whose reload a profile judges, such as `ConfigMap/web`. */
-  readonly profiled: readonly string[];
-  readonly hasOneSource: boolean;
+export type Edit = KnownEdit & {
   readonly hasLeftoverPin: (pod: TargetPod) => boolean;
   /** A Live source that the pod read at its start, and that has changed since. */
   readonly findOldVariable: (pod: TargetPod) => string | undefined;
   /** A mounted Live source whose edit is the newest change, and came after the pod's start. */
   readonly findLiveEdit: (pod: TargetPod) => string | undefined;
 };
+
+export type LoadClock = Pick<Clock, 'policy' | 'now'>;
 
 export type PodVerdict = {
   readonly code: VerdictCode;
@@ -65,6 +59,16 @@ function judgeRevision(pod: TargetPod, edit: Edit, clock: Clock): PodVerdict {
   if (pin !== undefined) return { code: judgePin(pin, edit) };
   if (running === null) return { code: 'NoReport' };
   if (asked !== null || running.revision !== edit.revision) return { code: 'OtherRevision' };
+  return judgeLoad(pod, running, edit, clock);
+}
+
+/** Judges a pod whose sidecar has the edit's files in place. */
+export function judgeLoad(
+  pod: TargetPod,
+  running: Running,
+  edit: KnownEdit,
+  clock: LoadClock,
+): PodVerdict {
   return judgeUnread(pod, clock) ?? judgeReload(running, edit, clock);
 }
 
@@ -76,7 +80,7 @@ function judgePin({ on, blocked, mayBeOlder }: Pin, { revision }: Edit): Verdict
 }
 
 /** No confirmation outweighs an unread file. A file whose value `verify` has seen is not unread. */
-export function judgeUnread(pod: TargetPod, { policy, now }: Clock): PodVerdict | null {
+export function judgeUnread(pod: TargetPod, { policy, now }: LoadClock): PodVerdict | null {
   const { running } = pod;
   const unread = listUnreadFiles(pod);
   if (running === null || unread.length === 0) return null;
@@ -90,7 +94,7 @@ export function judgeUnread(pod: TargetPod, { policy, now }: Clock): PodVerdict 
   return mayStillRead ? { code: 'Loading', keys, changesAt } : { code: 'Unread', keys };
 }
 
-function judgeReload(running: Running, edit: Edit, clock: Clock): PodVerdict {
+function judgeReload(running: Running, edit: KnownEdit, clock: LoadClock): PodVerdict {
   const { proof, reads, logLine } = running;
   const changed = reads?.files.filter(({ isEarlier }) => !isEarlier) ?? [];
   // A sidecar that was cut off may have passed on the files that it later adopts.
@@ -128,8 +132,8 @@ function judgeReload(running: Running, edit: Edit, clock: Clock): PodVerdict {
 function createCoverage(
   isConfirmed: boolean,
   { proof, reads }: Running,
-  { profiled, hasComplaint, hasOneSource }: Edit,
-  { policy: { verifiedSource, isBlindToStart: runsCommand } }: Clock,
+  { profiled, hasComplaint }: KnownEdit,
+  { policy: { verifiedSource, hasOneSource, isBlindToStart: runsCommand } }: LoadClock,
 ): (source: string) => boolean {
   if (!isConfirmed) return (source) => !hasComplaint && profiled.includes(source);
   if (proof === 'Confirmed' && verifiedSource === undefined) return () => true;

@@ -1,12 +1,17 @@
 /** Gives each pod its verdict, and groups the pods for `status.verdicts`. */
 
 import { sayKeys } from '../../../lib/model/file-names.ts';
-import { findEvidence, hasStartedOn } from '../../../lib/model/progress.ts';
 import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
 import { VERDICTS, type VerdictCode, type VerdictGroup } from '../../../lib/model/verdicts.ts';
 import { earliest } from '../../../lib/model/words.ts';
-import { findRefusalGate } from '../judge/index.ts';
-import { byName, type Edit, judgePod, type PodVerdict, reportsDeadline } from '../pods/index.ts';
+import {
+  byName,
+  describeEdit,
+  type Edit,
+  judgePod,
+  type PodVerdict,
+  reportsDeadline,
+} from '../pods/index.ts';
 import type { StatusFacts } from './check-phase.ts';
 import { findLiveEdit, findOldVariable } from './live-source-edits.ts';
 import { createLeftoverTest } from './protection-gaps.ts';
@@ -20,7 +25,7 @@ export function listVerdicts(facts: Facts): {
   readonly changesAt: Millis | null;
 } {
   const { situation, input } = facts;
-  const edit = describeEdit(facts);
+  const edit = describeSources(facts);
   const byCode = new Map<VerdictCode, Judged[]>();
   for (const pod of situation.pods) {
     const verdict = judgePod(pod, edit, situation);
@@ -42,9 +47,8 @@ export function listVerdicts(facts: Facts): {
   return { verdicts, changesAt: earliest([...loading, reportsAt]) };
 }
 
-function describeEdit({ situation, progress, input }: Facts): Edit {
+function describeSources({ situation, progress, input }: Facts): Edit {
   const revision = situation.isObserving ? null : (progress.candidate ?? progress.stable);
-  const evidence = findEvidence(progress, revision);
   const vitals = new Map(
     input.startupSources?.length ? input.vitals.map((it) => [it.uid, it]) : [],
   );
@@ -52,15 +56,8 @@ function describeEdit({ situation, progress, input }: Facts): Edit {
     const own = vitals.get(pod.uid);
     return own && find(own, input);
   };
-  const isValid = evidence?.isValid === true || hasStartedOn(progress, revision);
-  // A log that nobody has read says nothing of a complaint.
-  const isUnjudged = findRefusalGate(situation.policy) && !evidence?.isAccepted && !isValid;
   return {
-    revision,
-    isValid,
-    hasOneSource: input.hasOneSource === true,
-    hasComplaint: evidence?.hasComplaint === true,
-    profiled: isUnjudged ? [] : (input.profiled ?? []),
+    ...describeEdit(progress, situation.policy, revision),
     hasLeftoverPin: createLeftoverTest(input),
     findOldVariable: askVitals(findOldVariable),
     findLiveEdit: askVitals(findLiveEdit),

@@ -79,8 +79,6 @@ export type StatusInput = {
   readonly startupSources?: readonly StartupValues[] | undefined;
   /** The last edit of the sources that the policy follows. */
   readonly editedAt?: Millis | undefined;
-  /** The sources whose reload a profile judges. */
-  readonly profiled?: readonly string[];
   /** The verdicts in the status, if they are about the same revision. */
   readonly lastVerdicts?: readonly VerdictGroup[] | undefined;
   /** A person wrote the policy, with a handle that reloads. */
@@ -113,7 +111,6 @@ export type StatusInput = {
   readonly mistake?: string | null;
   /** False if the policy follows no source. */
   readonly hasSources?: boolean;
-  readonly hasOneSource?: boolean;
   /** While the sources cannot be read: the revision that they had before. */
   readonly lastRead?: string | undefined;
 };

@@ -33,6 +33,7 @@ import {
   sayRevoked,
   type View,
 } from '../state/index.ts';
+import { sayAutoRestart } from './auto-restart.ts';
 import { reportIdle } from './between-rollouts.ts';
 import { sayTrial } from './first-start.ts';
 
@@ -55,6 +56,7 @@ export function deriveReasons(view: View): readonly Reason[] {
       : [],
     restart === null ? [] : [restart.reason],
     isAboutToAddSidecars(view) ? [{ reason: 'Pinning' }] : [],
+    sayAutoRestart(view),
     sayNoWaves(view),
     sayRefusedTemplates(view),
     sayHeldRestart(view),

@@ -162,6 +162,7 @@ export function setUp(
     isAnalysisPending: () => false,
     ...WITHOUT_FLEETS,
     bindingClassIn: () => null,
+    deliveryIn: () => undefined,
     refusals: { completed: async (workload: unknown) => workload },
     lead: {
       transitions: () => 1,

@@ -10,7 +10,12 @@ import {
   classOfNamespace,
   type NamespaceClasses,
 } from '../../../lib/policy/protection.ts';
-import { hasOptInLabel, isSwitchedOff, PROTECT_LABEL } from '../../../lib/workloads/pod-marks.ts';
+import {
+  DELIVERY_ANNOTATION,
+  hasOptInLabel,
+  isSwitchedOff,
+  PROTECT_LABEL,
+} from '../../../lib/workloads/pod-marks.ts';
 import { type Analysis, isSame, type WatchTools } from './watch-tools.ts';
 
 export type WatchedNamespace = ReturnType<typeof stripNamespace>;
@@ -57,6 +62,7 @@ export function createNamespaceQueries(namespaces: WatchCache<WatchedNamespace>)
     isOff: (name: string) => find(name).isOff,
     isUnprotectedOnPurpose: (name: string) => find(name).isUnprotectedOnPurpose,
     bindingClassIn: (name: string) => find(name).bindingClass,
+    deliveryIn: (name: string) => find(name).delivery,
     fleetLabelsOf: (name: string) => find(name).fleet,
     classesIn: (name: string): NamespaceClasses => find(name),
   };
@@ -73,6 +79,7 @@ function stripNamespace(raw: { readonly metadata: Metadata }, excluded: readonly
     isOff: isSwitchedOff(metadata.labels),
     bindingClass: bindingClassOf(metadata),
     className,
+    delivery: metadata.annotations?.[DELIVERY_ANNOTATION],
     fleet: readFleetLabels(metadata.labels),
     isUnprotectedOnPurpose: isExcluded || metadata.labels?.[PROTECT_LABEL] === 'false',
   };

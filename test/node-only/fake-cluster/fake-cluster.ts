@@ -31,8 +31,10 @@ import { renewalFirst } from '../../../operator/observe/revisions/renewal-first.
 import { digestRevisions } from '../../../operator/observe/revisions/revision-digests.ts';
 import { findSecretsAlone } from '../../../operator/observe/revisions/secrets-first.ts';
 import { type Burst, burstOf } from '../../../operator/plan/holds/index.ts';
+import { mayChangeDriver } from '../../../operator/plan/move/index.ts';
 import { plan } from '../../../operator/plan/steps/index.ts';
 import { createSlots } from '../../../operator/webhook/slots/slots.ts';
+import type { AppConfig } from './app-reads.ts';
 import { writeSets } from './kubernetes.ts';
 import { isSameData } from './same-data.ts';
 import { App, aTemplate, Cluster, REFUSAL } from './settings.ts';
@@ -139,6 +141,8 @@ export class FakeCluster {
   readonly controller = { made: 0, coming: [] as { readonly pod: Pod; readonly at: number }[] };
   /** By uid: the revision of the pod's files. */
   readonly files = new Map<string, PodFiles>();
+  /** With `App.reader`, by uid. */
+  readonly configs = new Map<string, AppConfig>();
   /** By uid: the reloads that are under way. */
   readonly reloads = new Map<string, AppReload>();
   /** Uids of pods whose app got a signal while it was starting. */
@@ -236,12 +240,10 @@ export class FakeCluster {
     if (!dies) this.requests = this.requests.filter(({ reload }) => reload !== answer?.reload);
     // With `restartOn`, only the next reconcile knows whether a new revision reloads pods or
     // replaces them.
-    const mayChangeDriver =
-      this.hasRestartOn &&
-      (before?.stable !== progress.stable || before.candidate !== progress.candidate);
-    const news = dies || mayChangeDriver ? [] : this.driver.act(this, situation, planned);
+    const awaitsDriver = this.hasRestartOn && mayChangeDriver(before, progress);
+    const news = dies || awaitsDriver ? [] : this.driver.act(this, situation, planned);
     this.checkPlan(situation, planned, pods);
-    return { ...planned, news, restarts: mayChangeDriver ? null : planned.restarts };
+    return { ...planned, news, restarts: awaitsDriver ? null : planned.restarts };
   }
 
   /** If the plan needs a copy that cannot be stored, the planner is told so and decides again. */

@@ -8,6 +8,7 @@ import type { Plan } from '../../../lib/model/situation.ts';
 import { isRevoked, pinnedName } from '../../../lib/sources/revisions.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import { type Template, templateName } from '../../../lib/workloads/templates.ts';
+import { loadedText, startApp } from './app-reads.ts';
 import type { FakeCluster } from './fake-cluster.ts';
 import { isAppReady, observeParts, runOtherPart } from './other-part.ts';
 import { countFailures, isProbeDue, observeProbe } from './readiness-probe.ts';
@@ -247,7 +248,10 @@ export function runKubelet(fake: FakeCluster): void {
     const pod = runPod(fake, before, toWholeSeconds(fake.now + fake.cluster.nodesAheadMs));
     const { uid, begunAt, containers } = pod;
     if (begunAt === undefined) return pod;
-    if (before.begunAt === undefined) fake.startedOn.set(uid, fake.textOf(pod));
+    if (before.begunAt === undefined) {
+      fake.startedOn.set(uid, fake.textOf(pod));
+      if (fake.app.reader !== null) startApp(fake, pod);
+    }
     if (!fake.hasRestartOn || pod.trouble !== undefined) return pod;
     const ready = isAppReady(fake, pod);
     if (pod === before && containers[0]?.ready === ready) return pod;
@@ -282,7 +286,10 @@ function runPod(fake: FakeCluster, pod: Pod, now: number): Pod {
       trouble: { cause: 'outside', message: 'its image is not there', words: null },
     };
   const reload = fake.reloads.get(pod.uid);
-  const pinned = fake.contents.get(reload?.from.revision ?? '')?.text ?? fake.textOf(pod);
+  const pinned =
+    fake.contents.get(reload?.from.revision ?? '')?.text ??
+    loadedText(fake, pod) ??
+    fake.textOf(pod);
   const text = pinned === 'live' ? fake.text : pinned;
   // The template `v2 needs 2` starts only on config that contains a 2.
   const requiredText = / needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '';

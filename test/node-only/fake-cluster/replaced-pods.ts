@@ -41,8 +41,10 @@ import {
   templateOfPod,
 } from '../../../operator/observe/workloads/observe-workloads.ts';
 import { fateOfDetached } from '../../../operator/plan/move/index.ts';
+import { revisionOfDetached, withLoads } from '../../../operator/plan/pods/index.ts';
 import { isReleased } from '../../../operator/plan/releases/index.ts';
 import { plan } from '../../../operator/plan/steps/index.ts';
+import { readFiles, withReads } from './app-reads.ts';
 import { type Driver, FakeCluster } from './fake-cluster.ts';
 import { hasRoom, runControllers, runKubelet, writeSets } from './kubernetes.ts';
 import { isSameData } from './same-data.ts';
@@ -82,6 +84,7 @@ async function playSecond(fake: FakeCluster): Promise<void> {
   await runControllers(fake);
   reconcileIfDue(fake);
   finishReloads(fake);
+  readFiles(fake);
   runKubelet(fake);
   repeatProbes(fake);
 }
@@ -174,24 +177,41 @@ function observe(fake: FakeCluster): ReturnType<Driver['observe']> {
     unreplaced: new Map([...cluster.unreplaced, ...fake.refusedPods]),
     now: fake.now,
   };
+  const { auto } = fake.policy;
   const targetPods = pods.filter(isTargetPod);
   const running = () => targetPods.flatMap((pod) => reportedFiles(fake, pod)?.revision ?? []);
   const isReplacing =
     !fake.hasRestartOn ||
-    isReplacedNow(RESTART_ON, { contents, progress, selected: pods, running: running() });
+    isReplacedNow(auto ? { ...RESTART_ON, keys: [] } : RESTART_ON, {
+      contents,
+      progress,
+      selected: pods,
+      running: running(),
+      auto,
+    });
   const usesReplaceDriver = (pod: Pod) => isReplacing || isReleased(progress, templateOfPod(pod));
   const left = Math.max(0, fake.ready.length - (cluster.minAvailable ?? 0));
   const budget = { name: 'web', namespace: 'shop', selector: { matchLabels: {} }, left };
+  const asSeen = targetPods.map((pod) =>
+    usesReplaceDriver(pod) ? asReplaced(fake, pod, podInput) : asReloading(fake, pod),
+  );
+  const converted =
+    auto && isReplacing && progress?.candidate
+      ? withLoads(
+          asSeen,
+          targetPods.map((pod) => asReloading(fake, pod)),
+          progress,
+          fake,
+        )
+      : asSeen;
   return {
-    pods: targetPods.map((pod) =>
-      withOwner(
-        usesReplaceDriver(pod) ? asReplaced(fake, pod, podInput) : asReloading(fake, pod),
-        pod,
-      ),
-    ),
+    pods: targetPods.map((pod, i) => withOwner(converted[i] as TargetPod, pod)),
     removed: removedPods(
       pods,
-      (pod) => (fake.hasRestartOn ? reportedFiles(fake, pod)?.revision : undefined),
+      (pod) => {
+        const files = fake.hasRestartOn ? reportedFiles(fake, pod) : undefined;
+        return files && auto ? revisionOfDetached(files, progress) : files?.revision;
+      },
       podInput,
     ),
     driver: isReplacing ? 'replace' : 'reload',
@@ -228,7 +248,7 @@ function asReloading(fake: FakeCluster, pod: Pod): TargetPod {
     asked: asked ? { ...asked, content: contentOf(asked.revision) } : null,
     refused: null,
   } as const;
-  return sidecarPod(
+  const converted = sidecarPod(
     pod,
     true,
     hasReports(fake) ? report : undefined,
@@ -236,6 +256,7 @@ function asReloading(fake: FakeCluster, pod: Pod): TargetPod {
     ({ revision }) => revision ?? undefined,
     undefined,
   );
+  return withReads(fake, converted, pod);
 }
 
 const hasReports = ({ now, leaderSince }: FakeCluster) => now >= leaderSince + REPORT_MS;

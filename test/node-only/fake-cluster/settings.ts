@@ -6,6 +6,7 @@ import type { Policy } from '../../../lib/model/situation.ts';
 import { type Template, templateName } from '../../../lib/workloads/templates.ts';
 import { type WorkloadId, workloadId } from '../../../lib/workloads/workload-id.ts';
 import type { Workload } from '../../../lib/workloads/workloads.ts';
+import type { Reader } from './app-reads.ts';
 import type { OtherPart } from './other-part.ts';
 import type { ReadinessProbe } from './readiness-probe.ts';
 
@@ -144,6 +145,9 @@ export class App {
   reloadsInMs = 0;
   /** The app serves its old config during a reload. Otherwise it is down for that time. */
   servesWhileReloading = false;
+  /** Null: the app loads all files, and its sidecar reports no reads. */
+  reader: Reader | null = null;
+  readsAfterMs = 0;
   /** The policy has `handle.verify`. */
   hasVerify = true;
   /** False while a shared dependency is down, such as a database. The pods are then unready. */

@@ -5,6 +5,7 @@
 
 import type { Assignment, Revision, Running } from '../../../lib/model/situation.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
+import { noteSwap } from './app-reads.ts';
 import type { FakeCluster } from './fake-cluster.ts';
 
 export type PodFiles = Running & { readonly revision: Revision };
@@ -24,6 +25,7 @@ export function swapFiles(fake: FakeCluster, assignment: Assignment): void {
   if (pod?.begunAt === undefined)
     return void files.set(uid, { revision, at: now, proof: 'Booted' });
   fake.log(`reload ${uid}`);
+  noteSwap(fake, pod);
   // Like a Go program, the app catches the signal from its start. So its sidecar sees no obstacle.
   const isRunning = pod.trouble === undefined && pod.firstReadyAt === undefined;
   const isStarting = isRunning && now + fake.cluster.nodesAheadMs < pod.begunAt + app.startsInMs;

@@ -52,6 +52,7 @@ export function contextOf(
     isOff: () => false,
     ...WITHOUT_FLEETS,
     bindingClassIn: () => null,
+    deliveryIn: () => undefined,
     shapeOf: () => undefined,
     isAnalysisPending: () => false,
     classOf: () => undefined,

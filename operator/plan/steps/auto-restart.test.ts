@@ -1,0 +1,134 @@
+/**
+ * `restartOn.auto` (I33). In `good 1, port 80`, the first part is app.conf and the second part is
+ * listen.conf. The tests ask the fake apps what they run, and not the status.
+ */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Reader } from '../../../test/node-only/fake-cluster/app-reads.ts';
+import { anAutoCluster, playEdit } from '../../../test/node-only/fake-cluster/auto-cluster.ts';
+import { measureGates, recordMeasurement } from '../../../test/node-only/fake-cluster/index.ts';
+
+const WATCHES: Reader = () => 'rereads';
+const READS_ONCE: Reader = () => 'ignores';
+const READS_LATE: Reader = () => 'unseen';
+const WATCHES_SETTINGS: Reader = (_, key) => (key === 'app.conf' ? 'rereads' : 'ignores');
+const CHECKED = { hasPreflightCommand: true } as const;
+const BEFORE = 'good 1, port 80';
+
+// biome-ignore format: a table
+for (const kind of ['Deployment', 'StatefulSet'] as const)
+  for (const [what, reader, policy, text, replaced] of [
+    ['a watched file', WATCHES, {}, 'good 2, port 80', 1],
+    ['a watched file with a check', WATCHES, CHECKED, 'good 2, port 80', 0],
+    ['a file that is read once', READS_ONCE, {}, 'good 2, port 80', 10],
+    ['a checked file that is read once', READS_ONCE, CHECKED, 'good 2, port 80', 10],
+    ['a file that is never seen read', READS_LATE, {}, 'good 2, port 80', 10],
+    ['a port beside watched settings', WATCHES_SETTINGS, {}, 'good 2, port 81', 10],
+    ['a typo that the app ignores', WATCHES, {}, 'bad 2, port 80', 1],
+    ['a typo that the app never reads', READS_ONCE, {}, 'bad 2, port 80', 1],
+    ['a typo that is never seen read', READS_LATE, {}, 'bad 2, port 80', 1],
+  ] as const)
+    test(`in a ${kind}, ${what} replaces ${replaced} of 10 pods`, async () => {
+      const fake = await anAutoCluster(reader, { kind, policy });
+      const least = fake.workload.wanted - fake.workload.unavailable;
+      fake.check = () => assert.ok(fake.ready.length >= least, fake.message);
+      const { seconds: _, ...result } = await playEdit(fake, text);
+      const isBad = text.includes('bad');
+      const expected = { outcome: isBad ? 'RolledBack' : 'Succeeded', loaded: [isBad ? BEFORE : text] };
+      assert.deepEqual(result, { ...expected, replaced });
+      assert.equal(fake.with(expected.loaded[0] ?? ''), 10, 'the next start of each pod works');
+      assert.equal(fake.progress?.rollout, 1);
+    });
+
+test('a key that was not read is remembered, until the image or the handle changes', async () => {
+  const fake = await anAutoCluster(WATCHES_SETTINGS);
+  const first = await playEdit(fake, 'good 1, port 81');
+  const second = await playEdit(fake, 'good 1, port 82');
+  assert.ok(Number(first.seconds) >= Number(second.seconds) + 70, 'only the first edit waits');
+  assert.equal((await playEdit(fake, 'good 2, port 82')).replaced, 1);
+  assert.deepEqual(fake.progress?.arrivals?.keys, [
+    { file: 'configmaps/web/app.conf', way: 'Proved' },
+    { file: 'configmaps/web/listen.conf', way: 'Unread' },
+  ]);
+  fake.policy = { ...fake.policy, auto: 'image 2' };
+  fake.app.reader = WATCHES;
+  assert.equal((await playEdit(fake, 'good 2, port 83')).replaced, 1);
+});
+
+test('a key that was never seen read does not make later edits restart', async () => {
+  const fake = await anAutoCluster((_, key) => (key === 'app.conf' ? 'rereads' : 'unseen'));
+  assert.equal((await playEdit(fake, 'good 1, port 81')).replaced, 10);
+  assert.equal((await playEdit(fake, 'bad 2, port 81')).replaced, 1);
+  assert.equal((await playEdit(fake, 'good 3, port 81')).replaced, 1);
+});
+
+test('an app that polls once a minute reloads', async () => {
+  const fake = await anAutoCluster(WATCHES, { policy: CHECKED });
+  fake.app.readsAfterMs = 60_000;
+  const { replaced, loaded } = await playEdit(fake, 'good 2, port 80');
+  assert.deepEqual([replaced, loaded], [0, ['good 2, port 80']]);
+});
+
+test('a later pod that does not read the files is replaced alone', async () => {
+  const fake = await anAutoCluster(WATCHES, { policy: CHECKED });
+  let stuck: string | undefined;
+  fake.app.reader = (uid) => (uid === stuck ? 'ignores' : 'rereads');
+  fake.check = () => {
+    if (fake.progress?.bakeStartedAt)
+      stuck ??= fake.pods.find((it) => fake.textOf(it) === BEFORE)?.uid;
+  };
+  const { replaced, loaded } = await playEdit(fake, 'good 2, port 80');
+  assert.deepEqual([replaced, loaded], [1, ['good 2, port 80']]);
+  assert.equal(fake.progress?.arrivals?.keys[0]?.way, 'Reloaded');
+});
+
+test('one pod proves the files for a first wave of three', async () => {
+  const wave = { bakeMs: 10_000, approval: false, spread: null };
+  const waves = [3, '100%'].map((upTo) => ({ ...wave, upTo })) as never;
+  const fake = await anAutoCluster(WATCHES, { policy: { waves } });
+  const { replaced, loaded } = await playEdit(fake, 'good 2, port 80');
+  assert.deepEqual([replaced, loaded], [1, ['good 2, port 80']]);
+});
+
+for (const [reader, replaced] of [
+  [WATCHES, 1],
+  [READS_ONCE, 10],
+] as const)
+  test(`a promotion skips no pod that lacks the edit, and replaces ${replaced}`, async () => {
+    const fake = await anAutoCluster(reader);
+    fake.check = () => {
+      if (fake.progress?.candidate) fake.say({ promote: { by: 'ann', reason: null, wave: null } });
+    };
+    const result = await playEdit(fake, 'good 2, port 80');
+    assert.deepEqual([result.replaced, result.loaded], [replaced, ['good 2, port 80']]);
+  });
+
+const GATES = [{ kind: 'errors', name: 'errors', dryRun: false }] as const;
+
+for (const [how, reader] of [
+  ['by a reload', WATCHES],
+  ['by a restart', READS_ONCE],
+  ['by a restart, although no read was ever seen', READS_LATE],
+] as const)
+  test(`an edit that fails in the second wave goes back ${how}`, async () => {
+    const fake = await anAutoCluster(reader, { policy: { gates: GATES } });
+    fake.check = () => measureGates(fake, () => (fake.progress?.wave ?? 0) > 0);
+    const { outcome, loaded, replaced } = await playEdit(fake, 'good 2, port 80');
+    assert.deepEqual([outcome, loaded], ['RolledBack', [BEFORE]]);
+    if (reader === WATCHES) assert.ok(replaced <= 2, 'each of the two tries replaces its canary');
+  });
+
+test('no pod is replaced while its complaint is being judged', async () => {
+  const fake = await anAutoCluster(WATCHES, { policy: { gates: GATES } });
+  const complaint = { kind: 'compared', finding: 'MoreErrors', message: '' } as const;
+  fake.check = () => {
+    const bakedMs = fake.now - (fake.progress?.bakeStartedAt ?? Infinity);
+    const verdict =
+      bakedMs < 20_000 ? { state: 'rising' } : { state: 'certain', isRejection: true };
+    if (bakedMs >= 5_000)
+      recordMeasurement(fake, 'errors', { ...complaint, ...verdict, at: fake.now } as never);
+  };
+  const { outcome, replaced } = await playEdit(fake, 'bad 2, port 80');
+  assert.deepEqual([outcome, replaced], ['RolledBack', 0]);
+});

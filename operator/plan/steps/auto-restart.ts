@@ -1,0 +1,144 @@
+/**
+ * `restartOn.auto`: pods reload if the app can, and are replaced if they must be. A wave first
+ * reloads its pods. When the app has had its time to read the files, the wave goes on like this:
+ *
+ * | A pod of the wave              | In the first wave          | In a later wave      |
+ * | ------------------------------ | -------------------------- | -------------------- |
+ * | runs the edit                  | it bakes                   | it bakes             |
+ * | has read files that may be bad | one pod is replaced        | one pod is replaced  |
+ * | has not read them              | all pods are replaced      | that pod is replaced |
+ *
+ * This step only records the choice. move/choose-driver.ts then lets the next reconcile replace.
+ */
+
+import { parseFileName, sayKeys } from '../../../lib/model/file-names.ts';
+import { loadEndsAt } from '../../../lib/model/load-time.ts';
+import {
+  type Arrival,
+  findArrivals,
+  findEvidence,
+  replacesOpenWave,
+} from '../../../lib/model/progress.ts';
+import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
+import { baking, earliest } from '../../../lib/model/words.ts';
+import { judgeGates, lastComparison, measurementsOf, withEvidence } from '../judge/index.ts';
+import { classifyLoad, describeEdit, findRefusalGate, type Load } from '../pods/index.ts';
+import {
+  type ActiveView,
+  currentRestart,
+  isActive,
+  type State,
+  type View,
+  withoutBake,
+} from '../state/index.ts';
+
+/** An app that rejects a file usually logs that within this time. */
+const COMPLAINT_MS: Millis = 4_000;
+const MAX_ARRIVALS = 64;
+
+type Loaded = { readonly pod: TargetPod; readonly load: Load };
+
+export type AutoStep =
+  | { readonly kind: 'go on'; readonly state: State }
+  | { readonly kind: 'wait'; readonly until: Millis | null; readonly reasons: readonly Reason[] }
+  | { readonly kind: 'replace'; readonly state: State };
+
+/** For a wave whose pods have all answered. `isOver`: nothing else keeps the wave open. */
+export function chooseAutoStep(view: ActiveView, isOver: boolean): AutoStep {
+  const { policy, replacesPods, state, rollout, candidate } = view;
+  if (policy.auto === undefined || replacesPods) return { kind: 'go on', state };
+  const loads = classifyLoads(view);
+  const withKind = (kind: Load['kind']) => loads.filter(({ load }) => load.kind === kind);
+  const pending = withKind('pending');
+  if (pending.length > 0) {
+    const until = earliest(pending.map(({ load }) => ('until' in load ? load.until : null)));
+    return { kind: 'wait', until, reasons: [sayPending(view, pending)] };
+  }
+  const [unread, unproved] = [withKind('unread'), withKind('unproved')];
+  const noted = rollout.wave === 0 ? noteArrivals(view, loads) : state;
+  if (unread.length + unproved.length === 0) return { kind: 'go on', state: noted };
+
+  const quietAt = unread.length > 0 || isOver ? null : awaitComplaint(view, unproved);
+  if (quietAt !== null) return { kind: 'wait', until: quietAt, reasons: [] };
+  const replacesAll = rollout.wave === 0 && unread.length > 0;
+  // A remembered key already tells this revision from the others.
+  const isRemembered = listChanged(unread).some(({ state }) => state === 'Unread');
+  const choice = replacesAll
+    ? { ...(!isRemembered && { needsRestart: true }) }
+    : { replacedWave: { rollout: rollout.number, wave: rollout.wave } };
+  const begunAgain = { ...withoutBake(rollout), canaries: [], progressedAt: view.now };
+  const recorded = withEvidence(noted, candidate, choice);
+  return { kind: 'replace', state: { ...recorded, rollout: begunAgain } };
+}
+
+function classifyLoads(view: ActiveView): readonly Loaded[] {
+  const { state, policy, candidate, reached } = view;
+  // The gate `refusal` has accepted the edit so far, unless it cannot read the log.
+  const gate = judgeGates(view).find((it) => it.gate === findRefusalGate(policy)?.name);
+  const isAccepted = gate !== undefined && !gate.isUnjudged;
+  const known = describeEdit(state, policy, candidate);
+  const edit = isAccepted ? { ...known, profiled: policy.profiled ?? [] } : known;
+  return reached.map((pod) => ({ pod, load: classifyLoad(pod, edit, view) }));
+}
+
+/**
+ * An app that logs a complaint needs no restart to refuse the edit. And its new pod may start on
+ * the typo with its defaults, which would seem to prove it. Null if the log was quiet.
+ */
+function awaitComplaint(view: ActiveView, unproved: readonly Loaded[]): Millis | null {
+  const { policy, now } = view;
+  const gate = policy.gates.find(({ kind }) => kind === 'errors');
+  if (gate === undefined) return null;
+  const readAt = Math.max(
+    ...unproved.map(({ pod: { running } }) => running?.readAt ?? running?.at ?? 0),
+  );
+  const last = lastComparison(measurementsOf(view, gate.name));
+  const isQuiet = last !== undefined && last.at >= readAt + COMPLAINT_MS && !last.finding;
+  const endsAt = loadEndsAt(readAt, { ...policy, watchesFiles: true });
+  return isQuiet || now >= endsAt ? null : endsAt;
+}
+
+function listChanged(loads: readonly Loaded[]) {
+  return loads.flatMap(({ pod }) => pod.running?.reads?.files.filter((it) => !it.isEarlier) ?? []);
+}
+
+function sayPending(view: ActiveView, pending: readonly Loaded[]): Reason {
+  const awaited = listChanged(pending).filter(({ state }) => state !== 'Read');
+  if (awaited.length === 0) return baking(view.candidate, view.rollout.wave, view.policy);
+  return { reason: 'AwaitingReads', text: sayKeys(awaited.map(({ file }) => parseFileName(file))) };
+}
+
+/** Remembers what the canaries have done with each changed file. */
+function noteArrivals({ state, policy }: ActiveView, loads: readonly Loaded[]): State {
+  const unread = loads.filter(({ load }) => load.kind === 'unread');
+  const isUnproved = loads.some(({ load }) => load.kind === 'unproved');
+  const files = listChanged(unread.length > 0 ? unread : loads);
+  const missed = files.filter(({ state }) => state !== 'Read');
+  const news = (unread.length > 0 && missed.length > 0 ? missed : files).map(
+    ({ file, state }): Arrival => {
+      if (unread.length > 0) return { file, way: state === 'Unread' ? 'Unread' : 'Unknown' };
+      return { file, way: isUnproved ? 'Proved' : 'Reloaded' };
+    },
+  );
+  if (news.length === 0) return state;
+  const byFile = new Map(findArrivals(state, policy).map((it) => [it.file, it]));
+  // One canary that has not read a key decides for all.
+  for (const it of news) if (byFile.get(it.file)?.way !== 'Unread') byFile.set(it.file, it);
+  const keys = [...byFile.values()]
+    .toSorted((a, b) => Number(a.way === 'Unread') - Number(b.way === 'Unread'))
+    .slice(-MAX_ARRIVALS);
+  return { ...state, arrivals: { setup: policy.auto ?? '', keys } };
+}
+
+/** Says why a rollout replaces pods, although its policy reloads. */
+export function sayAutoRestart(view: View): readonly Reason[] {
+  const { state, policy, rollout, candidate, replacesPods } = view;
+  if (policy.auto === undefined || !replacesPods || !isActive(rollout)) return [];
+  if (currentRestart(rollout) !== null) return [];
+  const position = { ...state, candidate, rollout: rollout.number, wave: rollout.wave };
+  const isProving = rollout.wave === 0 && replacesOpenWave(position);
+  if (isProving) return [{ reason: 'ProvingFiles' }];
+  // An only pod keeps its predecessor through the next wave.
+  const hasProved = findEvidence(state, candidate)?.replacedWave?.wave === 0;
+  return hasProved ? [] : [{ reason: 'ReplacingUnread' }];
+}
