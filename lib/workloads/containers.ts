@@ -275,14 +275,16 @@ function containerTrouble(
   if (endedWithNode(lastRun))
     return { cause: 'outside', message: `container ${name} ended with its node`, words: null };
   const ended = lastRun?.terminated;
-  if (ended && ended.exitCode !== 0) {
+  // Our sidecar must run as long as its pod, so its exit code 0 is a failure, too.
+  const keepsEnding = isSidecar && restartCount >= SIDECAR_RESTARTS;
+  if (ended && (ended.exitCode !== 0 || keepsEnding)) {
     const reason = [undefined, 'Error'].includes(ended.reason) ? '' : ` (${ended.reason})`;
     const message = `container ${name} ended with exit code ${ended.exitCode}${reason}`;
     return {
       cause: 'ended',
       message,
       words: endsWithLog ? null : cleanMessage(ended.message),
-      ...(isSidecar && restartCount >= SIDECAR_RESTARTS && { isSidecar }),
+      ...(keepsEnding && { isSidecar: true }),
     };
   }
   if (!waiting) return null;

@@ -144,6 +144,7 @@ for (const [fault, removed, title] of [
     ['db-1'],
     'so is one that cannot be created',
   ],
+  [{ state: { terminated: { exitCode: 0 } } }, ['db-1'], 'so is one that ends without an error'],
   [{ restartCount: 1 }, null, 'two crashes are not enough'],
   [{ unreadySeconds: 29, phase: 'Running' }, null, 'a short outage is not enough'],
   [{ phase: 'Running' }, ['db-1'], 'a pod is replaced if its sidecar fails after the start'],
