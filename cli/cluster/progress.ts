@@ -79,18 +79,24 @@ export function judgeProgress(
   const isWithheld = (['HeldByUndo', 'FleetStopped'] as const).some((it) => hasReason(policy, it));
   if (isStalled || isWithheld) return { kind: 'failed', message };
   // Nothing changes until a person acts if Ready is Unknown, or if a restart is needed.
-  const isFinished = ready?.status === 'True' || ready?.reason === 'RestartNeeded';
-  const hasSettled = isFinished || ready?.status === 'Unknown';
+  const { status, reason } = ready ?? {};
+  const isFinished = status === 'True' || reason === 'RestartNeeded';
+  const hasSettled = isFinished || status === 'Unknown';
   const hasGap =
     protection?.status === 'False' && !isAcceptedGap(protection.reason, { hasWorkload });
   if (!hasSettled || !hasGap) return judgeGoal(policy, goal, { isFinished, hasGap });
-  // That pods lack the edit says more than that they are not protected.
+  return judgeGap(policy, protection.message);
+}
+
+/** That pods lack the edit says more than that they are not protected. */
+function judgeGap(policy: ReloadPolicy, gap: string): Progress {
+  const { message = '' } = policy.status ?? {};
   const needsRestart = listDoubtedPods(policy).some(
     (it) => traitsOfVerdict(it).effect === 'RestartNeeded',
   );
   return needsRestart
-    ? { kind: 'succeeded', message, ...readDoubts(policy), gap: protection.message }
-    : { kind: 'unprotected', message: protection.message };
+    ? { kind: 'succeeded', message, ...readDoubts(policy), gap }
+    : { kind: 'unprotected', message: gap };
 }
 
 /**

@@ -23,7 +23,7 @@ test('a pod with a leftover pin keeps no edit from the pods with a sidecar', asy
   const { stableRevision, phase, message = '' } = app.status() ?? {};
   assert.deepEqual([app.seen.reloads, app.seen.created], [2, 3], message);
   assert.deepEqual([stableRevision, phase], [r2.name, 'Paused']);
-  assert.match(message, /no edit reaches pods that are still pinned \(web-1\)/);
+  assert.match(message, /1 of 3 pods are still pinned .* kubectl delete pod web-1 /);
   assert.doesNotMatch(message, /not protected/);
 });
 
@@ -99,9 +99,9 @@ test('the policy is not Healthy while a new pod crashes on the edit of a variabl
   assert.equal(app.status()?.phase, 'Degraded');
 });
 
-for (const [ageMs, lacksEdit, which] of [
-  [5_000, true, 'an older pod may have read the old value'],
-  [0, false, 'a pod that was created with it has the new value'],
+for (const [ageMs, expected, which] of [
+  [5_000, ['Paused', 'OldVariable'], 'an older pod may have read the old value'],
+  [0, ['Healthy', 'Started'], 'a pod that was created with it has the new value'],
 ] as const)
   test(`of containers that start in the second of an edit, ${which}`, async () => {
     const app = await createWithPassword();
@@ -112,5 +112,5 @@ for (const [ageMs, lacksEdit, which] of [
         containers: [{ ...pod.containers[0], starts: [second] }],
       });
     await app.write({ password: 'second' });
-    assert.deepEqual(app.summarize(), ['Healthy', lacksEdit]);
+    assert.deepEqual(app.summarize(), expected);
   });

@@ -23,17 +23,20 @@ export function withAppReads(
     readers.length > 0 &&
     readers.every(({ starts }) => starts.length > 1 && startOf(starts) > running.at);
   const reported = report?.reads?.content === report?.running?.content ? report?.reads : undefined;
-  const hasReads =
-    reported?.files.length || reported?.startOnly.length || reported?.isSame || reported?.isBlind;
+  const hasReads = reported !== undefined && hasNews(reported);
   if (!hasRestarted && !hasReads) return converted;
   return {
     ...converted,
     running: {
       ...running,
       ...(hasRestarted && { hasRestarted }),
-      ...(hasReads && reported && judgeReads(running, reported, readers)),
+      ...(hasReads && judgeReads(running, reported, readers)),
     },
   };
+}
+
+function hasNews({ files, startOnly, isSame, isBlind }: ReportedReads): boolean {
+  return files.length + startOnly.length > 0 || isSame === true || isBlind === true;
 }
 
 function judgeReads(

@@ -1,9 +1,8 @@
 /** Converts the selected pods for the planner, and asks it whether they reload or are replaced. */
 
-import { commandOf, confirmsEdits, targetContainer } from '../../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { parseSourceKey } from '../../../crds/source.ts';
-import { isGenerated, mayReplacePods, ownedBy, sidecarOf } from '../../../lib/inject/claim.ts';
+import { isGenerated, mayReplacePods, ownedBy } from '../../../lib/inject/claim.ts';
 import { HARMS, type Harm } from '../../../lib/model/delivery.ts';
 import type {
   Millis,
@@ -23,17 +22,15 @@ import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { mayLeaveNow } from '../../plan/holds/index.ts';
 import { addsSidecarsNow } from '../../plan/move/index.ts';
-import { revisionOfDetached, withLoads } from '../../plan/pods/index.ts';
 import { isReleased, listUnpassedTemplates } from '../../plan/releases/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { findHarm, isOnlyPinned } from '../workloads/observe-deliveries.ts';
 import { newestTemplates, templateOfPod, type Workloads } from '../workloads/observe-workloads.ts';
-import { withCrash } from './app-crash.ts';
-import { withAppReads } from './app-reads.ts';
 import { findHidingLoad } from './hidden-load.ts';
 import { withMissingKeys } from './missing-keys.ts';
 import { findPodsWithoutSidecar } from './missing-sidecars.ts';
 import type { PinnedCopies } from './pinned-copies.ts';
+import { createSidecarReader } from './reloading-pods.ts';
 import {
   findCanaryTemplates,
   isOlderThanEdit,
@@ -46,17 +43,9 @@ import {
   systemPod,
   withOwner,
 } from './restarting-pods.ts';
-import {
-  addressesIn,
-  budgetsOver,
-  isTargetPod,
-  type Naming,
-  sidecarPod,
-  topologyOf,
-} from './selected-pods.ts';
+import { addressesIn, budgetsOver, isTargetPod, topologyOf } from './selected-pods.ts';
 import { makeRoom } from './small-volumes.ts';
 import { isReplacedNow } from './startup-keys.ts';
-import { createLogLineReader } from './verify-log.ts';
 
 type ReconcileInput = {
   readonly policy: ReloadPolicy;
@@ -86,18 +75,14 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const { selected } = workloads;
   const pods = hasConflict ? [] : withMissingKeys(selected.filter(isTargetPod), contents);
   const addresses = addressesIn(pods, policy);
-  const revisionNameOf = createNaming(reconcileInput);
-  const runningOf = (pod: Pod) => {
-    const running = context.link.report(addresses.get(pod.uid) ?? '')?.running;
-    return running ? (revisionNameOf(running) ?? 'other') : undefined;
-  };
+  const input = buildPodInput(reconcileInput, context);
+  const sidecars = createSidecarReader(reconcileInput, addresses, input.topologyOf, context);
+  const { runningOf } = sidecars;
 
-  const findSidecar = sidecarOf(policy);
   const isOurs = ownedBy(policy);
   const isLeaving = isLeavingNow(reconcileInput, pods, context);
   const isObserving = policy.spec.mode === 'Observe';
 
-  const input = buildPodInput(reconcileInput, context);
   const hasOldPins = needsReplacedPins(policy, pods, input, addresses.size > 0);
   const { isReplacing, isReplacingNext } = judgeRestartOn(
     reconcileInput,
@@ -105,12 +90,6 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     runningOf,
     hasOldPins,
   );
-  const namedContainer = targetContainer(policy.spec.handle);
-  const { verify } = policy.spec.handle;
-  const verifiesLog = verify?.log !== undefined;
-  const confirmsEarly = commandOf(policy.spec.handle) !== null && (!verify || verifiesLog);
-  const withLogLine = createLogLineReader(policy, progress, context);
-  const confirms = confirmsEdits(policy.spec.handle) && !verifiesLog;
   const isSystemNamespace = ['kube-system', context.namespace].includes(namespace);
   const harmOf = createHarmLookup(policy, context);
   const missing = findPodsWithoutSidecar(policy, isSystemNamespace ? [] : pods, input, harmOf);
@@ -160,39 +139,10 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     if (isReplacing) return reloadedPod(pod, reloaded(), input);
     if (usesReplacement) return restartingPod(pod, input);
     if (isReleased(progress, templateOfPod(pod))) return podOfRelease(pod, reloaded(), input);
-    return reloadingPod(pod);
+    return sidecars.convert(pod);
   };
-  const reloadingPod = (pod: Pod): TargetPod => {
-    const address = addresses.get(pod.uid);
-    const report = context.link.report(address ?? '');
-    const unchecked = sidecarPod(
-      pod,
-      address !== undefined,
-      report,
-      input.topologyOf(pod),
-      revisionNameOf,
-      namedContainer,
-    );
-    const sidecar = findSidecar(pod);
-    const converted = withCrash(withAppReads(unchecked, pod, report, sidecar), pod, sidecar);
-    return withLogLine(confirmsEarly ? withCommandProof(converted, confirms) : converted, pod);
-  };
-  const { planned, now } = reconcileInput;
   const asSeen = pods.map(convertPod);
-  const mayHaveReloaded = planned.auto !== undefined && isReplacing && progress?.candidate != null;
-  const convertedPods = mayHaveReloaded
-    ? withLoads(asSeen, pods.map(reloadingPod), progress, { policy: planned, now })
-    : asSeen;
-  // With Auto, most pods have reloaded since their creation, so their pins say little.
-  const runningOfRemoved = (pod: Pod) => {
-    if (planned.auto === undefined) return undefined;
-    const running = context.link.report(addressesIn([pod], policy).get(pod.uid) ?? '')?.running;
-    if (!running) return undefined;
-    return revisionOfDetached(
-      { ...running, revision: revisionNameOf(running) ?? 'other' },
-      progress,
-    );
-  };
+  const convertedPods = isReplacing ? sidecars.withLoads(asSeen, pods) : asSeen;
   return {
     /** The link address of the policy's sidecar, by pod uid. */
     addresses,
@@ -210,7 +160,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
         const followsKubelet = readsLive(policy, pod) && !(isAddingSidecars && converted.managed);
         return followsKubelet ? { ...converted, readsLive: true } : converted;
       }),
-      removed: hasConflict ? [] : removedPods(selected, runningOfRemoved, input),
+      removed: hasConflict ? [] : removedPods(selected, sidecars.runningOfRemoved, input),
       budgets: usesReplacement ? budgetsOver(pods, context.budgets.list(namespace)) : [],
       driver: usesReplacement ? 'replace' : 'reload',
       workloads: hasConflict ? [] : workloads.owners,
@@ -250,29 +200,6 @@ function withLeavingHarm(
   const workload = owner === null ? undefined : input.workloadOf(owner.key);
   if (workload === undefined || mayReplacePods(policy)) return input;
   return { ...input, harm: input.harm ?? harmOf(workload) };
-}
-
-/**
- * A sidecar does not know its command, and reports each exit code 0 as `Confirmed`. A command such
- * as `httpd -k graceful` ends before the reload does, and `kill -HUP 1` confirms nothing.
- */
-function withCommandProof(pod: TargetPod, confirms: boolean): TargetPod {
-  const { running } = pod;
-  if (running?.proof !== 'Confirmed') return pod;
-  if (!confirms) return { ...pod, running: { ...running, proof: 'Delivered' } };
-  return { ...pod, running: { ...running, isConfirmedEarly: true } };
-}
-
-/** Returns a function that finds our name for the revision that a sidecar reports. */
-function createNaming({ progress, contents }: ReconcileInput): Naming {
-  // A new leader does not read failed revisions. It knows their pods by the name that the sidecar
-  // was told.
-  const failed = progress?.quarantined
-    .map(({ revision }) => revision)
-    .filter((name) => !contents.some((it) => it.name === name));
-  return ({ content, revision }) =>
-    contents.find((it) => it.content === content)?.name ??
-    failed?.find((name) => name === revision);
 }
 
 /**

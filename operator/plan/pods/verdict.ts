@@ -95,33 +95,40 @@ export function judgeUnread(pod: TargetPod, { policy, now }: LoadClock): PodVerd
 }
 
 function judgeReload(running: Running, edit: KnownEdit, clock: LoadClock): PodVerdict {
-  const { proof, reads, logLine } = running;
-  const changed = reads?.files.filter(({ isEarlier }) => !isEarlier) ?? [];
+  const { proof, reads: { files = [], isSame, isShared } = {}, logLine } = running;
+  const hasChanged = files.some(({ isEarlier }) => !isEarlier);
   // A sidecar that was cut off may have passed on the files that it later adopts.
-  const hadFilesAtStart = proof === 'Booted' || (proof === 'Adopted' && changed.length === 0);
+  const hadFilesAtStart = proof === 'Booted' || (proof === 'Adopted' && !hasChanged);
   if (hadFilesAtStart || running.hasRestarted) return { code: 'Started' };
 
   const isConfirmed = proof === 'Confirmed' || logLine === 'Found';
   const isCovered = createCoverage(isConfirmed, running, edit, clock);
   // The app may still hold what it read of a file before an earlier edit.
-  const doubted = reads?.files.filter((it) => !it.isEarlier || it.state === 'Unknown') ?? [];
+  const doubted = files.filter((it) => !it.isEarlier || it.state === 'Unknown');
   const uncovered = doubted.filter(({ file }) => !isCovered(sourceOfFile(file)));
   // An edit that only removes keys changes no file.
   const hasAnyConfirmation = isConfirmed || (edit.profiled.length > 0 && !edit.hasComplaint);
   if (uncovered.length === 0 && hasAnyConfirmation) return { code: 'Confirmed' };
 
   const notSeen = uncovered.filter(({ state }) => state !== 'Read');
-  const isRead = (changed.length > 0 || reads?.isSame) && notSeen.length === 0;
-  if (isRead && !reads?.isShared && edit.isValid && !edit.hasComplaint)
-    return { code: 'ReadAndValid' };
+  const isRead = (hasChanged || isSame) && notSeen.length === 0;
+  if (!isRead)
+    return explainByLog(running, edit) ?? { code: 'NotSeenRead', keys: listKeys(notSeen) };
+  return judgeRead(running, edit, isShared);
+}
 
-  // The pod is unknown. The code names the missing evidence.
+/** The changed files were read. */
+function judgeRead(running: Running, edit: KnownEdit, isShared = false): PodVerdict {
+  if (!isShared && edit.isValid && !edit.hasComplaint) return { code: 'ReadAndValid' };
+  return explainByLog(running, edit) ?? { code: isShared ? 'SharedMount' : 'Unchecked' };
+}
+
+/** Names the evidence that an unknown pod lacks in its log, if any. */
+function explainByLog({ logLine }: Running, { hasComplaint }: KnownEdit): PodVerdict | null {
   if (logLine === 'Awaited') return { code: 'AwaitingLogLine' };
-  if (edit.hasComplaint) return { code: 'Complained' };
+  if (hasComplaint) return { code: 'Complained' };
   if (logLine === 'Unreadable') return { code: 'LogUnreadable' };
-  if (logLine === 'Missing') return { code: 'NoLogLine' };
-  if (!isRead) return { code: 'NotSeenRead', keys: listKeys(notSeen) };
-  return { code: reads?.isShared ? 'SharedMount' : 'Unchecked' };
+  return logLine === 'Missing' ? { code: 'NoLogLine' } : null;
 }
 
 /**
