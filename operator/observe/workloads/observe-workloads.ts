@@ -20,7 +20,7 @@ import {
 import { isScaledAway, type Workload } from '../../../lib/workloads/workloads.ts';
 import { digestSpecs } from '../../plan/state/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
-import { selectedPods, withOtherWorkloads } from '../pods/selected-pods.ts';
+import { selectedPods, whyWithoutSidecar, withOtherWorkloads } from '../pods/selected-pods.ts';
 import {
   deliveriesOfPolicy,
   deliveriesWithoutHandle,
@@ -92,6 +92,7 @@ export async function observeWorkloads(
   const owners = observeOwners(present.pods, templates, {
     workloadOf,
     isBounded: createBoundTest(policy, context),
+    isLeftOut: (pod) => whyWithoutSidecar(policy, pod) !== null,
     now: context.now(),
   });
   const listWorkloads = () => owners.flatMap(({ name }) => workloadOf(name) ?? []);
@@ -183,6 +184,8 @@ export function templateOfPod({
 /** `isBounded`: whether this policy rolls out the workload's newest template in waves. */
 type OwnerInput = Pick<Workloads, 'workloadOf'> & {
   readonly isBounded: (newest: Template) => boolean;
+  /** The webhook has refused the pod this policy's sidecar. */
+  readonly isLeftOut?: (pod: Pod) => boolean;
   readonly now: Millis;
 };
 
@@ -193,7 +196,7 @@ type OwnerInput = Pick<Workloads, 'workloadOf'> & {
 export function observeOwners(
   selected: readonly Pod[],
   allTemplates: readonly Template[],
-  { workloadOf, isBounded, now }: OwnerInput,
+  { workloadOf, isBounded, isLeftOut = () => false, now }: OwnerInput,
 ): readonly Owner[] {
   const podsByOwner = Map.groupBy(selected, ({ owner }) => owner?.key);
   const templatesByOwner = Map.groupBy(allTemplates, ({ owner }) => owner?.key);
@@ -228,6 +231,10 @@ export function observeOwners(
     const templates = ownTemplates.toSorted((a, b) => b.number - a.number);
     const [newest] = templates;
     const isUnbounded = newest !== undefined && !isBounded(newest);
+    // A wave would wait in vain for such pods to report, and the release would never end.
+    const newPods = active.filter((pod) => templateOfPod(pod) === newest?.name);
+    const lacksSidecars = newPods.length > 0 && newPods.every(isLeftOut);
+    const pace = ownPace ?? (lacksSidecars ? 'LeftOut' : undefined);
     // These pods are about to go, so they cannot stand in for a missing one.
     const isLeaving = (pod: Pod) =>
       pod.isDetached ||
@@ -241,7 +248,7 @@ export function observeOwners(
         ...template,
         hasPods: withPods.has(template.name),
       })),
-      ownPace: isUnbounded ? 'Unbounded' : ownPace,
+      ownPace: isUnbounded ? 'Unbounded' : pace,
       surgesOnNodes,
       wanted,
       surge,
