@@ -3,7 +3,7 @@
  *
  *     node hack/bench/main.ts [plan] [errors] [sidecar] [fleet] [writes] [scale] [tenants] [link]
  *       [dashboard] [rollout] [start] [releases] [upgrade] [failover] [webhook] [external] [shared]
- *       [peers] [pace] [plugin] [idle]
+ *       [peers] [pace] [auto] [plugin] [idle]
  *
  * `plugin` takes POLICIES=500, and COMMANDS='^status|page', a pattern for its rows.
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' NAMESPACES=500 (`scale`; 0
@@ -12,7 +12,7 @@
  * FLEET_BAKE=8 (`fleet`, which starts its control planes from KUBE_BIN), and
  * NODE_FLAGS='--max-semi-space-size=2' for the operator. `writes`, `scale`, `tenants`, `link`,
  * `dashboard` and `plugin` need their own control plane. `rollout`, `start`, `releases`, `upgrade`,
- * `failover`, `webhook`, `external`, `shared`, `peers`, `pace` and `idle` need a whole cluster.
+ * `failover`, `webhook`, `external`, `shared`, `peers`, `pace`, `auto` and `idle` need a cluster.
  * hack/bench/run.sh starts both. The exit code is 1 if a benchmark throws, or a count exceeds
  * its promised limit. Times never change the exit code. dist/bench/measurements.md has the last
  * result of each benchmark, as the table of docs/operations/measurements.md.
@@ -21,6 +21,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { cpus, release, totalmem } from 'node:os';
 import { createCluster } from '../../test/support/cluster.ts';
+import { autoBench } from './auto.ts';
 import { dashboardBench } from './dashboard.ts';
 import { errorsBench } from './errors.ts';
 import { externalBench } from './external.ts';
@@ -69,6 +70,7 @@ const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   shared: () => runOnCluster(sharedBench),
   peers: () => runOnCluster(peersBench),
   pace: () => runOnCluster(paceBench),
+  auto: () => runOnCluster(autoBench),
 };
 
 // `process.exit` runs the exit handlers, which kill the child processes.

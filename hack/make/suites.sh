@@ -265,12 +265,13 @@ part_apps() {
 }
 
 # Runs the commands on the pages of examples/programs, external-config and use-cases.
-# Then tests the profiles, and six programs without one.
+# Then tests the profiles, six programs without one, and the table of Auto (ONLY="programs auto").
 part_programs() {
   cluster_fresh programs
   node --test test/third-party/programs/main.ts || failed=1
   node --test --test-timeout=900000 test/third-party/programs/profiles.test.ts || failed=1
   node --test test/third-party/programs/commands/programs.test.ts || failed=1
+  node --test test/third-party/programs/auto.test.ts || failed=1
 }
 
 # The file many-clusters needs three clusters, and the other files share one.

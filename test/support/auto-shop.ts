@@ -24,6 +24,7 @@ const SCRIPT = `
   while sleep 2; do load; done`;
 
 export const FIRST = { settings: 's1', port: 'p1', password: 'w1', level: 'l1' };
+export const DEFAULT_PROBE = { tcpSocket: { port: 8080 } };
 export type Values = typeof FIRST;
 
 type Options = {
@@ -34,19 +35,23 @@ type Options = {
   readonly handle?: object;
   /** Replaces the quick readiness probe. */
   readonly probe?: object;
+  readonly startSeconds?: number;
+  /** False leaves the annotation out. */
+  readonly isAuto?: boolean;
 };
 
 export async function openAutoShop(stage: Stage, options: Options = {}) {
-  const { kind = 'Deployment', replicas = 3, classSpec = QUICK, handle, probe } = options;
+  const { kind = 'Deployment', replicas = 3, classSpec = QUICK, handle, isAuto = true } = options;
   const shop = await createShop(stage, classSpec);
   const name = `${kind.toLowerCase()}/web`;
   const wait = () =>
     plugin(['wait', name, '-n', stage.namespace, '--timeout=14m'], { maxMs: 900_000 });
   const workload = (count: number) =>
-    workloadOf('web', { kind, replicas: count, more: { template: buildTemplate(probe) } });
+    workloadOf('web', { kind, replicas: count, more: { template: buildTemplate(options) } });
   const policyName = handle ? 'web' : name.replace('/', '-');
 
-  await shop.run('annotate', 'namespace', stage.namespace, 'fleetreload.dev/delivery=Auto');
+  if (isAuto)
+    await shop.run('annotate', 'namespace', stage.namespace, 'fleetreload.dev/delivery=Auto');
   await shop.protect();
   const policies = handle ? [buildPolicy(kind, stage.namespace, handle)] : [];
   await shop.apply(...buildSources(FIRST), ...policies, workload(0));
@@ -87,11 +92,11 @@ function buildSources({ settings, port, password, level }: Values): readonly obj
   ];
 }
 
-function buildTemplate(probe: object | undefined) {
+function buildTemplate({ probe, startSeconds = 0 }: Options) {
   const { metadata, spec } = servingTemplate('auto');
   const containers = spec.containers.map((it) => ({
     ...it,
-    command: ['sh', '-c', SCRIPT],
+    command: ['sh', '-c', `sleep ${startSeconds}; ${SCRIPT}`],
     envFrom: [{ configMapRef: { name: 'env' } }],
     volumeMounts: [...it.volumeMounts, { name: 'db', mountPath: '/db' }],
     ...(probe && { readinessProbe: probe }),

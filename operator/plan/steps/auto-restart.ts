@@ -32,8 +32,8 @@ import {
   withoutBake,
 } from '../state/index.ts';
 
-/** An app that rejects a file usually logs that within this time. */
-const COMPLAINT_MS: Millis = 4_000;
+/** By then the gate `errors` has had its second round, which is the first to compare requests. */
+const COMPARED_MS: Millis = 10_000;
 const MAX_ARRIVALS = 64;
 
 type Loaded = { readonly pod: TargetPod; readonly load: Load };
@@ -82,8 +82,8 @@ function classifyLoads(view: ActiveView): readonly Loaded[] {
 }
 
 /**
- * An app that logs a complaint needs no restart to refuse the edit. And its new pod may start on
- * the typo with its defaults, which would seem to prove it. Null if the log was quiet.
+ * An app that complains or fails requests needs no restart to refuse the edit. And its new pod may
+ * start on the typo with its defaults, which would seem to prove it. Null if nothing is in doubt.
  */
 function awaitComplaint(view: ActiveView, unproved: readonly Loaded[]): Millis | null {
   const { policy, now } = view;
@@ -93,7 +93,8 @@ function awaitComplaint(view: ActiveView, unproved: readonly Loaded[]): Millis |
     ...unproved.map(({ pod: { running } }) => running?.readAt ?? running?.at ?? 0),
   );
   const last = lastComparison(measurementsOf(view, gate.name));
-  const isQuiet = last !== undefined && last.at >= readAt + COMPLAINT_MS && !last.finding;
+  const isCalm = (last?.state === 'alike' || last?.state === 'not judged') && !last.finding;
+  const isQuiet = isCalm && last.at >= readAt + COMPARED_MS;
   const endsAt = loadEndsAt(readAt, { ...policy, watchesFiles: true });
   return isQuiet || now >= endsAt ? null : endsAt;
 }

@@ -12,9 +12,9 @@ const WAYS = ['edit', 'checksum', 'kustomize', 'release', 'env'] as const;
 /**
  * `hot` is a Deployment whose app watches its file. `single` is a Deployment of one replica.
  * `statefulset` asks for restarts by an annotation, if the change is a bare edit. `stateful` is a
- * StatefulSet that never asks, and whose app watches its file.
+ * StatefulSet that never asks, and whose app watches its file. `auto` is `hot` with `Auto`.
  */
-const WORKLOADS = ['deployment', 'statefulset', 'stateful', 'hot', 'single'] as const;
+const WORKLOADS = ['deployment', 'statefulset', 'stateful', 'hot', 'auto', 'single'] as const;
 /** The slowest come first, so that the run does not end with a few long cells. */
 const CHANGES = ['good', 'errors', 'crashes'] as const;
 

@@ -56,6 +56,7 @@ export function manifestsOf(cell: Cell, value: string) {
         name: 'web',
         annotations: {
           ...(workload === 'hot' && { 'fleetreload.dev/delivery': 'Watch' }),
+          ...(workload === 'auto' && { 'fleetreload.dev/delivery': 'Auto' }),
           ...(workload === 'statefulset' &&
             way === 'edit' && { 'fleetreload.dev/delivery': 'Restart' }),
           // The gate `errors` needs a second pod to compare with.

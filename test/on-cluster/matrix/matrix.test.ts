@@ -92,7 +92,9 @@ function checkGoodChange(before: Seen): Check {
 
 function checkBadChange({ way, workload, change }: Cell): Check {
   const hasSecondTry = way === 'edit' && change === 'errors';
-  const maxReached = hasSecondTry ? 2 : 1;
+  // With Auto, a canary that has reloaded may serve until its successor has proved the files.
+  const podsPerTry = workload === 'auto' && way === 'edit' ? 2 : 1;
+  const maxReached = podsPerTry * (hasSecondTry ? 2 : 1);
   // Only a person can give a StatefulSet its old pod spec back.
   const canGoBack = workload !== 'statefulset' || (way !== 'release' && way !== 'env');
   const reached = new Set<string>();
@@ -101,14 +103,14 @@ function checkBadChange({ way, workload, change }: Cell): Check {
     assertReadyIsAccurate(now);
     const changed = pods.filter(({ config }) => config === change);
     for (const { uid } of changed) reached.add(uid);
-    assert.ok(changed.length <= 1, `${changed.length} pods have the change at once`);
+    assert.ok(changed.length <= podsPerTry, `${changed.length} pods have the change at once`);
     assert.ok(reached.size <= maxReached, `the change reached ${reached.size} pods in total`);
 
     // A pod that reloads needs no second try if it recovers on the old files.
     const isSecondTryOver =
       status.quarantined?.some(({ final, reason }) => final || reason === 'GateFailed') ?? false;
     // The second try can reach its pod between our reads of the status and of the pods.
-    const isInSecondTry = reached.size === 2 && !isSecondTryOver;
+    const isInSecondTry = reached.size >= 2 && !isSecondTryOver;
     const isServed = changed.some(({ serves }) => serves);
     if (isServed && !isInSecondTry)
       assert.notEqual(status.outcome, 'RolledBack', 'RolledBack while a pod serves the change');
