@@ -25,6 +25,7 @@ type Given = {
   readonly profiles?: Profile[];
   readonly liveBan?: string;
   readonly namespaceDelivery?: string;
+  readonly tooFast?: readonly string[];
 };
 
 const MOUNT = { name: 'config', mountPath: '/etc/app' };
@@ -72,6 +73,7 @@ function choose({
   profiles = [],
   liveBan,
   namespaceDelivery,
+  tooFast = [],
 }: Given) {
   const container = { name: 'app', image: 'shop', volumeMounts: [MOUNT] };
   const containers = [
@@ -89,6 +91,7 @@ function choose({
     categories: new Map([['ConfigMap/web', category]]),
     liveBan: liveBan ?? null,
     namespaceDelivery,
+    tooFast,
   });
   return { ...deliveries, fields: toPolicyFields(deliveries, shape) };
 }
@@ -246,6 +249,7 @@ for (const [title, given, deliveries, isAuto] of [
   ['a program that watches', { app: TRAEFIK }, 'Watch', true],
   ['a pod that cannot have the sidecar', { pod: { hostPID: true } }, 'Restart', false],
   ['a certificate', { category: 'certificate' }, 'Live', false],
+  ['a source that keeps changing', { tooFast: ['ConfigMap/web'] }, 'Watch', false],
   ['a StatefulSet', { workload: STATEFUL }, 'Watch', false],
   ['nginx in a StatefulSet', { app: NGINX, workload: STATEFUL }, 'Reload', false],
   ['a StatefulSet with a subPath', { app: SUB_PATH, workload: STATEFUL }, 'NextStart', false],

@@ -139,7 +139,8 @@ function chooseWithAnnotations(input: DeliveryInput, banned: readonly string[] =
     shape.uses.map((use) => ({ source: use.source, ...chooseForSource(use, factsFor(use)) })),
   );
   const asksForAuto = ({ source }: SourceDelivery) => findAsked(source, asked) === 'Auto';
-  const isAuto = harm === null && sources.filter(needsSidecar).some(asksForAuto);
+  const isAuto =
+    harm === null && !isTooFastForAuto(facts) && sources.filter(needsSidecar).some(asksForAuto);
   return {
     sources,
     harm: remainingHarm(harm, sources),
@@ -217,9 +218,11 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
     return { delivery: 'Restart', reason: 'ReloaderAnnotation' };
 
   const forMount = isUpdatedByKubelet(use) ? chooseForMount(use, facts) : null;
-  if (forMount !== null) return forMount;
-  const byAuto = isAuto ? chooseForAuto(use, reloaded) : null;
-  if (byAuto !== null) return { delivery: byAuto, reason: harm ?? 'Auto' };
+  const byAuto = isAuto ? chooseForAuto(use, facts) : null;
+  // A source cannot become Live under a sidecar, which would keep serving its old files.
+  if (forMount !== null)
+    return forMount.reason === 'KeepsChanging' ? (byAuto ?? forMount) : forMount;
+  if (byAuto !== null) return byAuto;
   if (harm === null) return { delivery: 'Restart', reason: 'Replaceable' };
 
   // A signal would need a shared process namespace, so only an annotation chooses one.
@@ -229,10 +232,19 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
 }
 
 /** Null if no reload could bring the source to the app. */
-function chooseForAuto(use: SourceUse, reloaded: KnownProgram | null): Delivery | null {
+function chooseForAuto(use: SourceUse, facts: Facts): Choice | null {
+  const { reloaded, harm, tooFast = [] } = facts;
   // The known program's answer would also confirm the files of another container.
   const delivery = reloaded === null ? 'Watch' : 'Reload';
-  return isPossible(delivery, use, reloaded) ? delivery : null;
+  if (!isPossible(delivery, use, reloaded)) return null;
+  if (harm !== null || !isTooFastForAuto(facts)) return { delivery, reason: harm ?? 'Auto' };
+  // The policy loses `restartOn.auto`, so its other sources need their restarts again.
+  return tooFast.includes(use.source) ? { delivery, reason: 'TooFastForAuto' } : null;
+}
+
+/** An annotation that names the source keeps Auto. */
+function isTooFastForAuto({ tooFast = [], asked }: Facts): boolean {
+  return asked.forAll === 'Auto' && tooFast.some((source) => !asked.bySource.has(source));
 }
 
 /** The kubelet never updates a variable or a subPath, so those keep their rollouts. */

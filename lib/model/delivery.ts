@@ -49,6 +49,8 @@ export const DELIVERY_REASONS = {
   ReloaderAnnotation: 'it asks Reloader for a restart',
   Certificate: 'the kubelet keeps certificates and renewed files up to date',
   KeepsChanging: 'the source changed faster than it could roll out',
+  TooFastForAuto:
+    'the source changed faster than pods can be replaced, so Auto no longer replaces them for it',
   Replaceable: 'no state is known in its pods',
   ReadAtStart: 'the next pod reads the source, and edits of other sources must not wait for that',
   AskedAtStart:

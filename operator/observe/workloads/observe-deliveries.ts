@@ -164,10 +164,13 @@ function listTooFast(policy: ReloadPolicy): readonly string[] {
   const found = findTooFastSources({
     backlog: rememberedIn(policy.status).backlog,
     hasCandidate: candidateRevision !== undefined,
-    alwaysReplacesPods: alwaysReplacesPods(policy),
+    mayReplacePods: alwaysReplacesPods(policy) || policy.spec.handle.restartOn?.auto === true,
   });
   return deliveries
-    .filter((it) => it.reason === 'KeepsChanging' || found.includes(keyOfSource(it)))
+    .filter(
+      (it) =>
+        ['KeepsChanging', 'TooFastForAuto'].includes(it.reason) || found.includes(keyOfSource(it)),
+    )
     .map(keyOfSource);
 }
 

@@ -97,20 +97,20 @@ export function isLongBacklog(backlog: Backlog | null): backlog is Backlog {
 type WriterFacts = {
   readonly backlog: Backlog | null;
   readonly hasCandidate: boolean;
-  /** The policy's handle is `restart`, so its pods have no sidecar. */
-  readonly alwaysReplacesPods: boolean;
+  /** The policy's handle is `restart`, or has `restartOn.auto`. */
+  readonly mayReplacePods: boolean;
 };
 
 /**
- * The sources that change faster than they roll out. choose-deliveries.ts may make them Live. That
- * happens only between two rollouts, and never under a sidecar, which would keep serving its files.
+ * The sources that change faster than they roll out. Between two rollouts, choose-deliveries.ts may
+ * stop the restarts for them.
  */
 export function findTooFastSources({
   backlog,
   hasCandidate,
-  alwaysReplacesPods,
+  mayReplacePods,
 }: WriterFacts): readonly string[] {
-  if (!isLongBacklog(backlog) || hasCandidate || !alwaysReplacesPods) return [];
+  if (!isLongBacklog(backlog) || hasCandidate || !mayReplacePods) return [];
   return backlog.sources.flatMap(({ source, rollouts }) =>
     rollouts >= MIN_ROLLOUTS ? source : [],
   );

@@ -14,7 +14,7 @@ import { findEndedBake, hasJudgedRequests } from './seen-signals.ts';
 const MAX_RECORDS = 6;
 
 export function recordEvidence(before: View, after: State): State {
-  return noteLogLines(before, noteNewEdit(before, noteBake(before, after)));
+  return noteLogLines(before, noteNewEdit(before, noteBake(before, noteRestart(before, after))));
 }
 
 /** Only the last start is remembered as such, and an undo may go back to an earlier one. */
@@ -22,6 +22,21 @@ export function recordEarlierStart({ state: { started } }: View, after: State): 
   const revision = started?.stable?.revision;
   if (revision === undefined || revision === after.started?.stable?.revision) return after;
   return withEvidence(after, revision, { isValid: true });
+}
+
+/**
+ * With `restartOn.auto`, a remembered key or a variable replaces the pods at once. They must go
+ * back in the same way, even if a new image has ended that memory.
+ */
+function noteRestart(before: View, after: State): State {
+  const { policy, replacesPods, candidate, stable, workloads } = before;
+  if (policy.auto === undefined || !replacesPods || candidate === null || candidate === stable)
+    return after;
+  // Pods are also replaced for one wave, and until the last detached pod is gone.
+  const isTemporary =
+    findEvidence(after, candidate)?.replacedWave !== undefined ||
+    workloads.some(({ detached }) => detached.length > 0);
+  return isTemporary ? after : withEvidence(after, candidate, { needsRestart: true });
 }
 
 function noteNewEdit(before: View, after: State): State {
@@ -32,7 +47,12 @@ function noteNewEdit(before: View, after: State): State {
     before.stable !== null && revision !== before.stable && revision !== before.candidate;
   if (revision === undefined || !isNew) return after;
   const isValid = isActive(rollout) && !isGoingBack(rollout) && willBeChecked(before, revision);
-  return withEvidence(after, revision, { ...(isValid && { isValid }) });
+  // A newer edit usually contains the one that it supersedes.
+  const needsRestart = isActive(rollout) && findEvidence(after, before.candidate)?.needsRestart;
+  return withEvidence(after, revision, {
+    ...(isValid && { isValid }),
+    ...(needsRestart && { needsRestart }),
+  });
 }
 
 /** Preflight checks an edit only before its first rollout. */

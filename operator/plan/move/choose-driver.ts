@@ -54,10 +54,12 @@ export function replacesForAuto(progress: Progress, running: readonly Revision[]
   const { stable, candidate, earlier } = progress;
   const needsRestart = (revision: Revision | null) =>
     findEvidence(progress, revision)?.needsRestart;
-  // The way between stable and an earlier revision needs a restart if the way to stable did.
+  // The way back to an earlier revision needs a restart if an edit since then did.
+  const history = [stable, ...earlier.map(({ revision }) => revision)];
   const isBeyondRestart = (revision: Revision) =>
-    needsRestart(revision) ||
-    (needsRestart(stable) && earlier.some((it) => it.revision === revision));
+    history.includes(revision)
+      ? history.slice(0, history.indexOf(revision)).some(needsRestart)
+      : needsRestart(revision);
   const others = [candidate ?? [], running].flat().filter((revision) => revision !== stable);
   return replacesOpenWave(progress) || others.some(isBeyondRestart);
 }

@@ -10,6 +10,7 @@
 
 import type { Assignment, Millis, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { earliestAfter } from '../../../lib/model/words.ts';
+import { currentHold } from '../holds/index.ts';
 import {
   ackDeadline,
   createAssignment,
@@ -52,7 +53,20 @@ function withoutReplaced(view: View, assignments: readonly Assignment[]): readon
   // A shortcut for large workloads. Only a pod that is replaced can be waiting for its first files.
   if (replaced.size === 0) return assignments;
   const reloads = assignments.filter(({ uid }) => !replaced.has(uid));
-  return [...reloads, ...assignFirstFiles(view)];
+  return [...reloads, ...assignFirstFiles(view), ...restoreWhileHeld(view)];
+}
+
+/**
+ * With `restartOn.auto`, a pod that is waiting to be replaced may have a typo in its files: see
+ * pods/loads.ts. During a hold it gets stable back, because its container may restart.
+ */
+function restoreWhileHeld(view: View): readonly Assignment[] {
+  const { policy, candidate, stable, situation } = view;
+  if (policy.auto === undefined || candidate === null || stable === null) return [];
+  if (currentHold(view) === null) return [];
+  return situation.pods
+    .filter(({ pin }) => pin?.sidecar === 'running' && pin.on?.length === 0)
+    .map((pod) => ({ ...createAssignment(view, pod, stable), isGoingBack: true }));
 }
 
 /** When a retry is due, a sidecar is cut off, a start or reload ends, or an answer is overdue. */

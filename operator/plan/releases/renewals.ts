@@ -53,9 +53,9 @@ export function waitsForEdit(snapshot: Snapshot): boolean {
 
 /** The time from which `trigger.renewalInterval` lets a renewal begin. Null if it need not wait. */
 export function nextRenewalAt(snapshot: Snapshot): Millis | null {
-  const { state, source, rollout, replacesPods, policy } = snapshot;
+  const { state, source, rollout, replacesPods, isReplacingNext, policy } = snapshot;
   const { renewedAt } = state;
-  if (renewedAt === null || !replacesPods) return null;
+  if (renewedAt === null || !(replacesPods || isReplacingNext)) return null;
   // An edit is rolling out, a Secret is renewed, and then the edit is reverted. The sources now
   // look like a mere renewal. If that waited, the reverted edit would go on to all pods.
   const endsOtherRollout = isActive(rollout) && !currentCause(rollout).renews;

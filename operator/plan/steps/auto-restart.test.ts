@@ -5,9 +5,17 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Reader } from '../../../test/node-only/fake-cluster/app-reads.ts';
-import { anAutoCluster, playEdit } from '../../../test/node-only/fake-cluster/auto-cluster.ts';
-import { measureGates, recordMeasurement } from '../../../test/node-only/fake-cluster/index.ts';
+import { loadedText, type Reader } from '../../../test/node-only/fake-cluster/app-reads.ts';
+import {
+  anAutoCluster,
+  listLoaded,
+  playEdit,
+} from '../../../test/node-only/fake-cluster/auto-cluster.ts';
+import {
+  type FakeCluster,
+  measureGates,
+  recordMeasurement,
+} from '../../../test/node-only/fake-cluster/index.ts';
 
 const WATCHES: Reader = () => 'rereads';
 const READS_ONCE: Reader = () => 'ignores';
@@ -131,4 +139,52 @@ test('no pod is replaced while its complaint is being judged', async () => {
   };
   const { outcome, replaced } = await playEdit(fake, 'bad 2, port 80');
   assert.deepEqual([outcome, replaced], ['RolledBack', 0]);
+});
+
+const WATCHES_ONLY_SETTINGS: Reader = (_, key) => (key === 'app.conf' ? 'rereads' : 'unseen');
+const ABORT = { abort: { by: 'ann', reason: null, wave: null } };
+
+async function assertAllGoBack(fake: FakeCluster): Promise<void> {
+  fake.say(ABORT);
+  await fake.runs(900);
+  assert.deepEqual(listLoaded(fake), [BEFORE]);
+}
+
+test('an edit that contains one which needed a restart goes back by a restart', async () => {
+  const fake = await anAutoCluster(WATCHES_ONLY_SETTINGS, { replicas: 4 });
+  fake.text = 'good 1, port 81';
+  assert.ok(await fake.runs(300, () => listLoaded(fake).includes(fake.text)));
+  fake.text = 'good 2, port 81';
+  const countLoaded = () => fake.pods.filter((pod) => loadedText(fake, pod) === fake.text).length;
+  assert.ok(await fake.runs(900, () => countLoaded() === 2 && fake.pods.length === 4));
+  await assertAllGoBack(fake);
+});
+
+test('pods go back by a restart, although a new image has ended the memory of the key', async () => {
+  const fake = await anAutoCluster(READS_ONCE, { replicas: 4 });
+  await playEdit(fake, 'good 1, port 81');
+  await playEdit(fake, BEFORE);
+  fake.text = 'good 1, port 82';
+  assert.ok(await fake.runs(900, () => fake.with(fake.text) === 2 && fake.pods.length === 4));
+  fake.policy = { ...fake.policy, auto: 'image 2' };
+  await assertAllGoBack(fake);
+});
+
+test('an undo of a reloaded edit reloads, although an earlier edit needed a restart', async () => {
+  const fake = await anAutoCluster(WATCHES_ONLY_SETTINGS);
+  await playEdit(fake, 'good 1, port 81');
+  await playEdit(fake, 'good 2, port 81');
+  const { replaced, loaded } = await playEdit(fake, 'good 1, port 81');
+  assert.deepEqual([replaced, loaded], [0, ['good 1, port 81']]);
+});
+
+test('a canary that a pause keeps from being replaced gets its old files back', async () => {
+  const fake = await anAutoCluster(READS_ONCE);
+  fake.text = 'bad 2, port 80';
+  assert.ok(await fake.runs(60, () => fake.with(fake.text) === 1));
+  fake.say({ pause: ABORT.abort });
+  await fake.runs(300);
+  assert.equal(fake.with(BEFORE), 10);
+  fake.say({ pause: null });
+  assert.ok(await fake.runs(600, () => fake.progress?.outcome === 'RolledBack'), fake.message);
 });

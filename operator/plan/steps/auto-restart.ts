@@ -2,11 +2,12 @@
  * `restartOn.auto`: pods reload if the app can, and are replaced if they must be. A wave first
  * reloads its pods. When the app has had its time to read the files, the wave goes on like this:
  *
- * | A pod of the wave              | In the first wave          | In a later wave      |
- * | ------------------------------ | -------------------------- | -------------------- |
- * | runs the edit                  | it bakes                   | it bakes             |
- * | has read files that may be bad | one pod is replaced        | one pod is replaced  |
- * | has not read them              | all pods are replaced      | that pod is replaced |
+ * | A pod of the wave                                     | Then                  |
+ * | ----------------------------------------------------- | --------------------- |
+ * | runs the edit                                         | it bakes              |
+ * | has read files that may be bad                        | one pod is replaced   |
+ * | has not read them, although an earlier wave's pod has | that pod is replaced  |
+ * | has not read them                                     | all pods are replaced |
  *
  * This step only records the choice. move/choose-driver.ts then lets the next reconcile replace.
  */
@@ -22,7 +23,13 @@ import {
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { baking, earliest } from '../../../lib/model/words.ts';
 import { judgeGates, lastComparison, measurementsOf, withEvidence } from '../judge/index.ts';
-import { classifyLoad, describeEdit, findRefusalGate, type Load } from '../pods/index.ts';
+import {
+  classifyLoad,
+  describeEdit,
+  findRefusalGate,
+  hasReloaded,
+  type Load,
+} from '../pods/index.ts';
 import {
   type ActiveView,
   currentRestart,
@@ -55,16 +62,16 @@ export function chooseAutoStep(view: ActiveView, isOver: boolean): AutoStep {
     return { kind: 'wait', until, reasons: [sayPending(view, pending)] };
   }
   const [unread, unproved] = [withKind('unread'), withKind('unproved')];
-  const noted = rollout.wave === 0 ? noteArrivals(view, loads) : state;
+  // An earlier wave may have had only pods that started on the edit.
+  const canReload = loads.some(({ pod, load }) => load.kind !== 'unread' && hasReloaded(pod));
+  const replacesAll = unread.length > 0 && (rollout.wave === 0 || !canReload);
+  const noted = rollout.wave === 0 || replacesAll ? noteArrivals(view, loads) : state;
   if (unread.length + unproved.length === 0) return { kind: 'go on', state: noted };
 
   const quietAt = unread.length > 0 || isOver ? null : awaitComplaint(view, unproved);
   if (quietAt !== null) return { kind: 'wait', until: quietAt, reasons: [] };
-  const replacesAll = rollout.wave === 0 && unread.length > 0;
-  // A remembered key already tells this revision from the others.
-  const isRemembered = listChanged(unread).some(({ state }) => state === 'Unread');
   const choice = replacesAll
-    ? { ...(!isRemembered && { needsRestart: true }) }
+    ? { needsRestart: true }
     : { replacedWave: { rollout: rollout.number, wave: rollout.wave } };
   const begunAgain = { ...withoutBake(rollout), canaries: [], progressedAt: view.now };
   const recorded = withEvidence(noted, candidate, choice);

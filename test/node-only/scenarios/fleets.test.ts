@@ -740,7 +740,10 @@ for (const [isGenerated, inNextStage, when] of [
     };
     await shops.runs(10);
     shops.edit('good 2');
-    await shops.runs(900);
+    await shops.runs(890);
+    // The operator's status sets the timer for the end of the app's time to read.
+    a.reconciledInputs = null;
+    await shops.runs(10);
     assert.deepEqual(shops.count('good 2'), [3, inNextStage]);
     if (!isGenerated) assertSays(b, 'StageHeld');
 
