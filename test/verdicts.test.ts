@@ -10,7 +10,8 @@ import { renderPolicies } from '../cli/commands/policy-table.ts';
 import { type PodView, policyView } from '../cli/dashboard/view.ts';
 import { describeOtherWorkloads, findProblem } from '../cli/doctor/describe-workload.ts';
 import { createProgram } from '../cli/program.ts';
-import { CANDIDATE as R2 } from '../cli/testing/objects.ts';
+import { buildPolicyTree } from '../cli/show/policy-tree.ts';
+import { aPolicy, CANDIDATE as R2 } from '../cli/testing/objects.ts';
 import type { ReloadPolicy } from '../crds/reload-policy.ts';
 import { VERDICTS } from '../lib/model/verdicts.ts';
 import {
@@ -173,4 +174,42 @@ test('probes alone give 0 and say so, and 5 with --require-gate', async () => {
 test('--require-gate passes the first install, which has no edit to judge', async () => {
   const policy = policyAfter({ running: BOOTED, progress: { rollout: 0, outcome: null } });
   assert.equal((await wait(policy, '--require-gate')).exitCode, 0);
+});
+
+// biome-ignore format: a table
+for (const [who, given, expected] of [
+  ['a generated policy', { situation: { isGenerated: true } }, /delivery=Auto/],
+  ['a written policy', {}, /restartOn\.auto if the pods are safe to replace/],
+  ['pods that hold state', { situation: { isGenerated: true, harm: 'StatefulSet' } }, null],
+  ['a policy that has it', { policy: { auto: 'a' } }, null],
+] as const)
+  test(`the advice on an unread or unconfirmed file ${expected ? 'names' : 'omits'} Auto for ${who}`, () => {
+    for (const state of ['Unread', 'Unknown', 'Read']) {
+      const { status } = policyAfter({ ...given, running: { reads: changed(SETTINGS, state) } });
+      const next = status?.verdicts?.[0]?.next ?? assert.fail(`no advice on ${state}`);
+      if (expected) assert.match(next, expected);
+      else assert.doesNotMatch(next, /auto/i);
+    }
+  });
+
+test('the advice on an unread file doubts the signal of a person, and not that of a profile', () => {
+  const given = { running: { reads: changed(SETTINGS, 'Unread') }, input: { signal: 'SIGHUP' } };
+  const advise = (isGenerated: boolean) =>
+    policyAfter({ ...given, situation: { isGenerated } }).status?.message ?? '';
+  assert.match(advise(false), /wrong signal.* only at its start.* rollout restart \S+ -n shop$/);
+  assert.doesNotMatch(advise(true), /signal/);
+});
+
+test('status, get and the page say in the same words how a key arrived', () => {
+  const arrivals = { setup: 'a', keys: [{ file: SETTINGS, way: 'Proved' }] } as const;
+  const after = policyAfter({ running: BOOTED, progress: { arrivals } });
+  const handle = { fileWatch: {}, restartOn: { auto: true } };
+  const policy = aPolicy(after.status ?? {}, 'web', { handle });
+  const pod = { namespace: 'shop', labels: { app: 'web' }, owner: null, name: 'web-1' };
+  for (const shown of [
+    describeOtherWorkloads([pod] as never, [policy]),
+    buildPolicyTree({ policy, reload: null, pods: [] }),
+    policyView({ policy, reloads: [], pods: [] }),
+  ])
+    assert.match(JSON.stringify(shown), /app\.conf.*reloaded, after one new pod had shown/);
 });

@@ -19,7 +19,7 @@ import {
   reloadsAt,
 } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
-import { canConfirm } from '../../lib/policy/confirmation.ts';
+import { adviseConfirmation, canConfirm } from '../../lib/policy/confirmation.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import {
@@ -321,9 +321,7 @@ export function warnOfUnconfirmed(policy: ReloadPolicy): readonly string[] {
   if (takesNoPods(policy)) return [];
   const unknown = listSettledVerdicts(policy, 'Unconfirmed');
   if (unknown.length > 0 || canConfirm(policy)) return unknown.map(sayVerdict);
-  // The operator would overwrite an edit of a generated policy.
-  const set = isGenerated(policy) ? 'write a policy with' : 'set';
-  return [`nothing confirms a reload: ${set} handle.verify`];
+  return [`nothing confirms a reload: ${adviseConfirmation(policy)}`];
 }
 
 /** Warns if the pods are not protected, or are not known to run the edit. */

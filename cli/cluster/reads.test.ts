@@ -4,7 +4,7 @@ import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { type RawPod, stripPod } from '../../lib/workloads/pods.ts';
 import { aPolicy, healthy, rolling } from '../testing/objects.ts';
 import { withReports } from './pods.ts';
-import { describeChangedFile, warnOfReads } from './reads.ts';
+import { listArrivals, warnOfReads } from './reads.ts';
 import { EMPTY_REPORT } from './sidecar-log.ts';
 
 const FILE = { kind: 'ConfigMap', name: 'web-config', key: 'main.conf' } as const;
@@ -35,11 +35,42 @@ test('during a rollout, an unread file may still be polled', () =>
 test('doctor says when sidecars have no inotify', () =>
   assert.match(warn(healthy, { unwatched: 2 }), /^2 of its sidecars cannot see .* inotify/));
 
-test('a changed file is shown with the pods that have read it', () =>
-  assert.equal(
-    describeChangedFile({ ...UNREAD, read: 1 }),
-    'main.conf of ConfigMap web-config: read by 1 pod, not read by 3 pods',
+test('a file that stays unread after a signal has two possible causes', () =>
+  assert.match(
+    warn(healthy, { changed: [UNREAD] }),
+    /SIGHUP may be the wrong signal.* only at its start, set handle\.restartOn\.auto/,
   ));
+
+test('doctor has nothing to say about an unread file of a policy with Auto', () =>
+  assert.equal(warn(healthy, { startOnly: [FILE] }, { auto: true }), ''));
+
+function sayArrivals(status: ReloadPolicyStatus, changed: object[], restartOn?: object) {
+  const keys = [{ file: 'configmaps/web-config/main.conf', way: 'Unread' }];
+  const memory = { progress: { arrivals: { setup: 'a', keys } } };
+  const withReads = { ...status, memory, reads: { changed, startOnly: [], unwatched: 0 } };
+  const handle = { signal: { process: 'app' }, restartOn };
+  return listArrivals(aPolicy(withReads as never, 'web', { handle })).map(({ how }) => how);
+}
+
+test('without Auto, a changed file is shown with the pods that have read it', () =>
+  assert.deepEqual(sayArrivals(healthy, [{ ...UNREAD, read: 1 }]), [
+    'read by 1 pod, not read by 3 pods',
+  ]));
+
+test('with Auto, a key is shown with the last choice, unless the reads are newer', () => {
+  const auto = { auto: true };
+  const read = { ...UNREAD, read: 1, unread: 0 };
+  assert.deepEqual(sayArrivals(healthy, [read], auto), [
+    'pods replaced, because the app read it only at its start. SIGHUP may be the wrong signal',
+  ]);
+  assert.deepEqual(sayArrivals(rolling, [read], auto), ['read by 1 pod']);
+  assert.deepEqual(sayArrivals(healthy, [UNREAD], auto), ['not read by 3 pods']);
+});
+
+test('the last choice is not shown once Auto has no say about the key', () => {
+  assert.deepEqual(sayArrivals(healthy, []), []);
+  assert.deepEqual(sayArrivals(healthy, [], { auto: true, keys: ['main.*'] }), []);
+});
 
 for (const [command, proof] of [
   ['kill -HUP 1', 'Delivered'],

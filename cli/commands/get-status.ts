@@ -234,7 +234,7 @@ type ProtectionLayout = {
   readonly hiddenColumns: readonly string[];
 };
 
-/** Prints the problems, then a table of the workloads, then a table of their sources. */
+/** Prints the problems, then a table of the workloads, then tables of their sources and keys. */
 function showProtection(
   rows: readonly ProtectionRow[],
   { output, ifEmpty, hiddenColumns }: ProtectionLayout,
@@ -269,6 +269,9 @@ function showProtection(
       why,
     ]),
   );
+  const keys = rows.flatMap(({ namespace, workload, arrivals = [] }) =>
+    arrivals.map(({ kind, name, key, how }) => [namespace, workload, `${kind}/${name}`, key, how]),
+  );
   // "The label" is `fleetreload.dev/protect=true` on the Namespace.
   const isPreview = rows.some(needsLabel);
 
@@ -281,6 +284,7 @@ function showProtection(
         workloads,
       ),
       ...render(['NAMESPACE', 'WORKLOAD', 'SOURCE', 'DELIVERY', 'WHY'], sources),
+      ...render(['NAMESPACE', 'WORKLOAD', 'SOURCE', 'KEY', 'LAST EDIT'], keys),
       ...(isPreview
         ? ['For a workload without a policy, this shows what the label would do.']
         : []),

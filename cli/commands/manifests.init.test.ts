@@ -47,26 +47,51 @@ function propose(
   return { spec: (parse(stdout) as { readonly spec: Spec }).spec, stdout, stderr: stderr.join() };
 }
 
-test('an unknown image gets a policy that names only its workload and a class', () => {
-  assert.deepEqual(propose('shop/nginx-exporter:1').spec, {
+test('an unknown image gets a policy that reloads if it can, and restarts if it must', () => {
+  const { spec, stderr } = propose('shop/nginx-exporter:1');
+  assert.deepEqual(spec, {
     targets: { workload: { kind: 'Deployment', name: 'web' } },
     className: 'default',
+    sources: [{ configMap: { name: 'web' } }],
+    handle: { fileWatch: {}, restartOn: { auto: true, variables: true } },
   });
+  assert.match(stderr, /only a part of a file/);
 });
 
-test('the policy for an unknown image comes with a note that it replaces pods', () =>
-  assert.match(propose('shop/app:1').stderr, /replaces the pods .* add sources and a handle/));
-
-test('an unknown image gets its sources and a handle to fill in, as comments', () => {
-  const { stdout } = propose('shop/app:1', { envFrom: [{ secretRef: { name: 'db' } }] });
-  const spec = ReloadPolicySpec.parse(parse(stdout.replaceAll(/^#/gm, '')).spec);
-  assert.deepEqual(
-    spec.sources.map(({ configMap, secret }) => (configMap ?? secret)?.name),
-    ['web', 'db'],
-  );
-  const { check, exec, restartOn } = spec.handle;
-  assert.deepEqual([check?.container, exec?.container, restartOn?.variables], ['app', 'app', true]);
+test('each handle in the comments can take the place of fileWatch', () => {
+  const { stdout } = propose('shop/app:1');
+  assert.match(stdout, /^# fileWatch is for/m);
+  const lines = [...stdout.matchAll(/^# {3}((\w+): .*)/gm)];
+  assert.equal(lines.length, 5);
+  for (const [, line = '', field = ''] of lines) {
+    const kept = ['check', 'verify'].includes(field) ? '\n    fileWatch: {}' : '';
+    const text = stdout.replace('fileWatch: {}', line.replaceAll('NAME', 'app') + kept);
+    assert.ok(field in ReloadPolicySpec.parse(parse(text).spec).handle);
+  }
 });
+
+test('an app that reads only variables gets a note that its policy replaces pods', () => {
+  const variables = { volumeMounts: [], envFrom: [{ configMapRef: { name: 'web' } }] };
+  assert.match(propose('shop/app:1', variables).stderr, /replaces the pods .* add sources and a/);
+});
+
+for (const image of ['shop/app:1', 'nginx', 'httpd', 'traefik'])
+  for (const delivery of ['Auto', 'Reload', 'Watch, db=Restart', undefined])
+    test(`a StatefulSet of ${image} gets no restartOn.auto, with the annotation ${delivery}`, () => {
+      const volumeMounts = [{ name: 'config', mountPath: '/etc' }];
+      const spec = {
+        securityContext: { runAsUser: 101 },
+        containers: [
+          { name: 'app', image, volumeMounts, envFrom: [{ secretRef: { name: 'db' } }] },
+        ],
+        volumes: [{ name: 'config', configMap: { name: 'web' } }],
+      };
+      const annotations = delivery && { 'fleetreload.dev/delivery': delivery };
+      const raw = { metadata: { name: 'web', annotations }, spec: { template: { spec } } };
+      const { stdout } = proposePolicy('StatefulSet', raw as never, NO_SURROUNDINGS);
+      assert.match(stdout, /handle:/);
+      assert.doesNotMatch(stdout, /auto:/);
+    });
 
 test('an app that mounts no config gets no handle to fill in', () =>
   assert.doesNotMatch(propose('shop/app:1', { volumeMounts: [] }).stdout, /#/));
@@ -84,9 +109,9 @@ for (const [container, how] of [
 test('a key that the app is known to read only at its start goes into restartOn', () => {
   const startOnly = [{ kind: 'ConfigMap', name: 'web', key: 'main.conf' }] as const;
   const known = propose('nginx:1', {}, undefined, startOnly);
-  assert.deepEqual(known.spec.handle?.['restartOn'], { keys: ['main.conf'] });
-  assert.match(known.stderr, /reads main\.conf only at its start/);
-  assert.match(propose('shop/app:1', {}, undefined, startOnly).stdout, /restartOn:\s+# +keys:/);
+  assert.deepEqual(known.spec.handle?.['restartOn'], { auto: true, keys: ['main.conf'] });
+  assert.match(known.stderr, /read main\.conf only at its start.* signal may be wrong/);
+  assert.match(propose('shop/app:1', {}, undefined, startOnly).stdout, /keys:\s+- main\.conf/);
 });
 
 const CAREFUL = { annotations: { [CLASS_ANNOTATION]: 'careful' } };
@@ -115,6 +140,7 @@ for (const image of ['nginx', 'nginx:1.27', 'example.com:5000/library/nginx@sha2
     assert.deepEqual(propose(image).spec.handle, {
       signal: { signal: 'SIGHUP', process: 'nginx', container: 'app' },
       verify: { workers: 'Renewed' },
+      restartOn: { auto: true },
     }));
 
 for (const [image, example] of [
@@ -133,13 +159,16 @@ for (const [image, example] of [
       .replaceAll(/container: \w+/g, 'container: app');
     const { check, exec } = parseAllDocuments(text).at(-1)?.toJS().spec.handle ?? {};
     const { spec } = propose(image);
-    assert.deepEqual(spec.handle, { ...(check && { check }), exec });
+    assert.deepEqual(spec.handle, { ...(check && { check }), exec, restartOn: { auto: true } });
     assert.deepEqual(spec.sources, [{ configMap: { name: 'web' } }]);
   });
 
 test('an image that only resembles a known one gets no command', () => {
   for (const image of ['php:8.4-apache', 'varnish-exporter', 'busybox'])
-    assert.equal(propose(image, { command: ['httpd', '-f'] }).spec.handle, undefined);
+    assert.deepEqual(Object.keys(propose(image, { command: ['httpd', '-f'] }).spec.handle ?? {}), [
+      'fileWatch',
+      'restartOn',
+    ]);
 });
 
 for (const [image, args, command] of [
@@ -162,7 +191,7 @@ test('an edit of a variable restarts an app that reloads its files', () => {
     [spec.sources, spec.handle?.['restartOn']],
     [
       [{ configMap: { name: 'web' } }, { secret: { name: 'db' } }],
-      { variables: true, sources: ['Secret/db'] },
+      { auto: true, variables: true, sources: ['Secret/db'] },
     ],
   );
 });

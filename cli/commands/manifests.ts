@@ -2,6 +2,7 @@
 
 import { InvalidArgumentError, Option } from 'commander';
 import { API_VERSION } from '../../crds/kind.ts';
+import { harmOfReplacing } from '../../lib/delivery/choose-deliveries.ts';
 import type { DeliveryFields } from '../../lib/delivery/delivery-fields.ts';
 import { HARMS } from '../../lib/model/delivery.ts';
 import { type SourceKey, sayKeys } from '../../lib/model/file-names.ts';
@@ -9,7 +10,11 @@ import { DELIVERY_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import type { PodSpec } from '../../lib/workloads/pod-spec.ts';
 import { selects } from '../../lib/workloads/selector.ts';
 import { workloadId } from '../../lib/workloads/workload-id.ts';
-import type { RawWorkload, WorkloadKind } from '../../lib/workloads/workloads.ts';
+import {
+  type RawWorkload,
+  stripWorkload,
+  type WorkloadKind,
+} from '../../lib/workloads/workloads.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { listStartOnly } from '../cluster/reads.ts';
@@ -27,7 +32,7 @@ import { readSurroundings, type Surroundings } from '../manifests/surroundings.t
 import { printYaml } from '../manifests/yaml-documents.ts';
 import { type AnnotatedObject, migrateObjects, readNamespace } from '../migrate/migrate.ts';
 import { type LabelPreview, previewLabel } from '../preview/label.ts';
-import { type ProposedCommand, proposeBlanks, proposeCommand } from '../preview/reload-commands.ts';
+import { type ProposedCommand, proposeCommand } from '../preview/reload-commands.ts';
 import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { filesOrClusterCommand, offlineCommand } from './command.ts';
 
@@ -55,7 +60,7 @@ export const init = filesOrClusterCommand<InitOptions>(
     usage: 'init [workload]',
     summary: 'Print a policy for a workload',
     description:
-      'print a policy for a workload. For a well-known image such as nginx, the policy reloads the app and restarts no pod',
+      'print a policy for a workload. The policy reloads the app if it can. Otherwise it replaces the pods, unless they hold state',
     example: 'kubectl reload init deployment/web -n shop > policy.yaml',
     options: [
       new Option(
@@ -113,12 +118,13 @@ async function readStartOnly(
   return policies.filter((it) => selects(it.spec.targets, pods)).flatMap(listStartOnly);
 }
 
-/** Adds the keys to `restartOn`, if the handle reloads. */
-function withRestartKeys(fields: DeliveryFields, files: readonly SourceKey[]): DeliveryFields {
+/** Adds `auto` and the keys to `restartOn`, if the handle reloads. */
+function withAuto(fields: DeliveryFields, files: readonly SourceKey[]): DeliveryFields {
   const handle: { readonly restartOn?: object } | undefined = fields.handle;
-  if (handle === undefined || 'restart' in handle || files.length === 0) return fields;
+  if (handle === undefined) return fields;
   const keys = [...new Set(files.map(({ key }) => key))].toSorted();
-  return { ...fields, handle: { ...handle, restartOn: { ...handle.restartOn, keys } } };
+  const restartOn = { auto: true, ...handle.restartOn, ...(keys.length > 0 && { keys }) };
+  return { ...fields, handle: { ...handle, restartOn } };
 }
 
 function parseHttpGate(text: string): HttpGate {
@@ -155,20 +161,18 @@ export function proposePolicy(
   const byLabel = previewLabel(kind, raw, surroundings);
   // The policy's list of HTTP gates takes the place of its class's list.
   const http = [...(byLabel.policy?.spec.gates.http ?? []), { name: 'requests', ...httpGate }];
-  // Only the user may ask for restarts that could do harm.
-  const restartKeys = byLabel.deliveries.harm === null ? startOnly : [];
   const startNotes =
     startOnly.length === 0
       ? []
       : [
-          `the app reads ${sayKeys(startOnly)} only at its start. A policy that reloads needs such keys in handle.restartOn.keys`,
+          `the app has read ${sayKeys(startOnly)} only at its start. If a reload should read such a key, the handle or its signal may be wrong`,
         ];
   const print = (fields: DeliveryFields, ...notes: readonly string[]): Outcome => {
     const metadata = { name: name.slice(0, MAX_NAME_LENGTH).replace(/[-.]+$/, ''), namespace };
     const spec = {
       targets: { workload: { kind, name } },
       className: byLabel.className,
-      ...withRestartKeys(fields, restartKeys),
+      ...fields,
       ...(httpGate && { gates: { ...fields.gates, http } }),
     };
     return {
@@ -182,69 +186,62 @@ export function proposePolicy(
     : preferReload(kind, raw, surroundings, byLabel);
   const { deliveries, fields, sidecarRefusal, advice } = chosen;
 
-  if (fields.handle !== undefined && sidecarRefusal === null)
-    return print(
-      fields,
+  if (fields.handle !== undefined && sidecarRefusal === null) {
+    // An annotation can allow restarts of pods that hold state, but only for its own sources.
+    const harm = deliveries.harm ?? harmOfReplacing(stripWorkload(kind, raw), deliveries.programs);
+    const isAuto = httpGate ? deliveries.isAuto : harm === null;
+    const outcome = print(
+      isAuto ? withAuto(fields, startOnly) : fields,
       ...deliveries.sources.map(({ source, delivery }) => `${source}: ${delivery}`),
+      ...(isAuto ? [AUTO_NOTE] : []),
       ...advice,
     );
+    const isGuess = 'fileWatch' in fields.handle && !rereadsByItself(byLabel);
+    return isGuess ? { ...outcome, stdout: outcome.stdout + OTHER_HANDLES } : outcome;
+  }
 
-  const blanks =
-    httpGate || sidecarRefusal !== null ? '' : printBlanks(kind, raw, surroundings, restartKeys);
-  const printWithoutHandle = (...notes: readonly string[]): Outcome => {
-    const outcome = print({}, ...notes);
-    return blanks === ''
-      ? outcome
-      : { ...outcome, stdout: `${outcome.stdout.trimEnd()}\n${blanks}` };
-  };
   // A policy without a `handle` restarts the pods, unless that could do harm.
   if (deliveries.harm !== null)
-    return printWithoutHandle(
+    return print(
+      {},
       `this policy replaces no pod for an edit, because ${HARMS[deliveries.harm]}. To allow restarts, add handle: { restart: {} }`,
       ...(sidecarRefusal === null ? [] : [`the sidecar cannot be added: ${sidecarRefusal}`]),
     );
-  return printWithoutHandle(
+  return print(
+    {},
     sidecarRefusal === null
       ? RESTART_NOTE
       : `the policy restarts pods, because the sidecar cannot be added: ${sidecarRefusal}`,
   );
 }
 
-const BLANKS_HELP = [
-  'If the app can reload, remove the first # of each line below, and fill in the commands.',
-  'check is optional. If the app reloads on SIGHUP, replace exec by signal: { process: NAME }.',
-  'A wrong value can pass the probes, so let gates.http or gates.exec send a real request.',
-];
+const AUTO_NOTE =
+  'restartOn.auto replaces the pods if the app is not known to have loaded an edit. It cannot see that an app applies only a part of a file: list such a key in restartOn.keys';
 
-/**
- * The sources and a handle for an unknown program. They are comments, so that the policy is safe to
- * apply as it is. Empty if the pods mount no config that a sidecar could deliver.
- */
-function printBlanks(
-  kind: WorkloadKind,
-  raw: RawWorkload,
-  surroundings: Surroundings,
-  restartKeys: readonly SourceKey[],
-): string {
-  const command = proposeBlanks(raw.spec?.template?.spec as PodSpec);
-  if (command === null) return '';
-  const { fields, sidecarRefusal } = previewLabel(kind, raw, surroundings, command);
-  if (fields.handle === undefined || sidecarRefusal !== null) return '';
-  const lines = printYaml(withRestartKeys(fields, restartKeys)).trimEnd().split('\n');
-  return [...BLANKS_HELP.map((it) => `  # ${it}\n`), ...lines.map((it) => `#  ${it}\n`)].join('');
+const OTHER_HANDLES = `# fileWatch is for an app that rereads its files by itself. If the app must be told, replace it by one of:
+#   signal: { signal: SIGHUP, process: NAME }   # the app's manual names the signal: it may be SIGUSR1 or SIGUSR2
+#   http: { port: 8080, path: /-/reload }
+#   exec: { container: NAME, command: [COMMAND-THAT-RELOADS-THE-APP] }
+# To know that an edit is valid without a new pod, add one of these to the handle:
+#   check: { container: NAME, command: [COMMAND-THAT-CHECKS-THE-CONFIG] }
+#   verify: { log: A LINE THAT ONLY A GOOD RELOAD PRINTS }
+# A wrong value can pass the probes, so let gates.http or gates.exec send a real request.
+`;
+
+function rereadsByItself({ deliveries }: LabelPreview): boolean {
+  return deliveries.sources.some(
+    ({ reason }) => reason === 'ProgramWatches' || reason === 'ReloaderContainer',
+  );
 }
 
-/** Prefers the handle of a program's profile, and then the program's own command. */
+/** Prefers the handle of a program's profile, then the program's own command, and then Auto. */
 function preferReload(
   kind: WorkloadKind,
   raw: RawWorkload,
   surroundings: Surroundings,
   byLabel: LabelPreview,
 ): LabelPreview & { readonly advice: readonly string[] } {
-  const rereadsByItself = byLabel.deliveries.sources.some(
-    ({ reason }) => reason === 'ProgramWatches' || reason === 'ReloaderContainer',
-  );
-  if (rereadsByItself) return { ...byLabel, advice: [] };
+  if (rereadsByItself(byLabel)) return { ...byLabel, advice: [] };
 
   // A second preview asks for the delivery Reload, unless the workload has made its own choice.
   const annotations = { [DELIVERY_ANNOTATION]: 'Reload', ...raw.metadata.annotations };
@@ -253,6 +250,12 @@ function preferReload(
   const command = proposeCommand(raw.spec?.template?.spec as PodSpec);
   if (reloading.deliveries.reloaded !== null)
     return { ...reloading, advice: command === null ? [] : [adviseSecondPolicy(command)] };
+  const isUnknown = command === null && byLabel.deliveries.programs.length === 0;
+  if (isUnknown)
+    return {
+      ...previewLabel(kind, raw, { ...surroundings, namespaceDelivery: 'Auto' }),
+      advice: [],
+    };
   if (command === null || annotations[DELIVERY_ANNOTATION] !== 'Reload')
     return { ...byLabel, advice: [] };
   const advice = command.note === undefined ? [] : [command.note];

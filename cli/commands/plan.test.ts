@@ -16,6 +16,7 @@ const FACTS: PlanFacts = {
   pods: { total: 10, managed: 10 },
   freeze: null,
   sourceDiff: 'ConfigMap web-config, a: new, 1 byte\n',
+  changedKeys: [{ kind: 'ConfigMap', name: 'web-config', key: 'a' }],
   forbiddenSources: new Map(),
   quarantineMessage: null,
   olderPolicy: null,
@@ -44,6 +45,23 @@ test('a plan shows the changes, the pods in each wave, the duration and the gate
 test('a plan that replaces pods announces no extended bake', () => {
   const policy = aPolicy(healthy, 'web', { handle: { restart: {} } });
   assert.doesNotMatch(renderPlan({ ...FACTS, policy }), /is extended/);
+});
+
+test('a plan with Auto says how the changed keys arrived last time, or that they restart', () => {
+  const keys = ['a', 'b'].map((key) => ({ file: `configmaps/web-config/${key}`, way: 'Unread' }));
+  const status = { ...healthy, memory: { progress: { arrivals: { setup: 'a', keys } } } };
+  const planWith = (restartOn: object, deliveries: PlanFacts['deliveries'] = []) => {
+    const handle = { fileWatch: {}, restartOn: { auto: true, ...restartOn } };
+    return renderPlan({
+      ...FACTS,
+      deliveries,
+      policy: aPolicy(status as never, 'web', { handle }),
+    });
+  };
+  assert.match(planWith({}), /With Auto, [^]*last edit of a of .*: pods replaced, because .*\n\n/);
+  const restart = { source: 'ConfigMap/web-config', delivery: 'Restart', reason: null } as const;
+  for (const text of [planWith({ keys: ['a'] }), planWith({}, [restart])])
+    assert.match(text, /^The pods would be replaced, because a of ConfigMap web-config needs/m);
 });
 
 test('there is no plan if nothing changes', () => {

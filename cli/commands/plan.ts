@@ -6,9 +6,10 @@ import { Option } from 'commander';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { conflictWith, isOlder } from '../../lib/inject/claim.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
+import type { SourceKey } from '../../lib/model/file-names.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
 import { buildSchemaInput, faultsBySchema } from '../../lib/preflight/schema-faults.ts';
-import type { SourceContent } from '../../lib/sources/content.ts';
+import { findSource, type SourceContent } from '../../lib/sources/content.ts';
 import type { SourceRef } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
@@ -111,6 +112,7 @@ export const plan = clusterCommand<Options>(
       pods: { total: pods.length, managed: managed.length },
       freeze,
       sourceDiff: renderChanges(stableContents, proposedContents, screen.paint),
+      changedKeys: listChangedKeys(stableContents, proposedContents),
       forbiddenSources,
       quarantineMessage: await findQuarantineMessage(
         cluster,
@@ -130,6 +132,19 @@ export const plan = clusterCommand<Options>(
     return { ...done(text), exitCode: preflightFailure === null ? 0 : 1, stderr };
   },
 );
+
+/** The keys that are new, or have other bytes. */
+function listChangedKeys(
+  from: readonly SourceContent[],
+  to: readonly SourceContent[],
+): readonly SourceKey[] {
+  return to.flatMap(({ kind, name, files }) => {
+    const older = findSource(from, { kind, name })?.files ?? [];
+    const before = new Map(older.map(({ key, bytes }) => [key, bytes]));
+    const changed = files.filter(({ key, bytes }) => !before.get(key)?.equals(bytes));
+    return changed.map(({ key }) => ({ kind, name, key }));
+  });
+}
 
 /** The spec as YAML, so that `renderChanges` can compare it. */
 function specAsFile({ kind, metadata: { name }, spec }: ReloadPolicy): Comparable {

@@ -9,9 +9,12 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
 import type { PolicyDelivery } from '../../lib/delivery/policy-deliveries.ts';
 import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
+import type { SourceKey } from '../../lib/model/file-names.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { toPlannerPolicy, windowOf } from '../../lib/policy/planned-policy.ts';
+import { matchesRestartOn } from '../../lib/sources/key-patterns.ts';
 import { allowedUnavailable, countReached } from '../../operator/plan/pods/index.ts';
+import { listAutoArrivals, nameKey } from '../cluster/reads.ts';
 import { estimateRollout } from '../show/estimate.ts';
 import { formatDuration, joinLines, renderTable } from '../show/screen.ts';
 
@@ -36,6 +39,7 @@ export type PlanFacts = {
   };
   /** The diff of the sources against stable. */
   readonly sourceDiff: string;
+  readonly changedKeys: readonly SourceKey[];
   /** The error for each source that the user may not read. */
   readonly forbiddenSources: ReadonlyMap<string, string>;
   /** The policy's rollouts, oldest first. */
@@ -94,6 +98,7 @@ function renderRollout(facts: PlanFacts): string {
     [...forbiddenSources]
       .map(([source, message]) => `Whether ${source} changed is not known: ${message}\n`)
       .join(''),
+    policy.spec.handle.restartOn?.auto ? joinLines(describeAuto(facts)) : '',
     renderTable(['WAVE', 'UP TO', 'PODS', 'BAKE', 'APPROVAL'], rows),
     joinLines([
       ...describeUnmanaged(pods),
@@ -105,6 +110,27 @@ function renderRollout(facts: PlanFacts): string {
     `Gates, in each bake: ${gateNames.join(', ')}\n`,
   ];
   return paragraphs.filter((it) => it !== '').join('\n');
+}
+
+/** Only the canary can tell what the app reads today, so the last time is no promise. */
+function describeAuto({ policy, deliveries, changedKeys }: PlanFacts): readonly string[] {
+  const restartKey = changedKeys.find(
+    (it) =>
+      matchesRestartOn(policy.spec.handle.restartOn, it) ||
+      deliveries.some(
+        ({ source, delivery }) => delivery === 'Restart' && source === `${it.kind}/${it.name}`,
+      ),
+  );
+  if (restartKey !== undefined)
+    return [`The pods would be replaced, because ${nameKey(restartKey)} needs a restart.`];
+  const changed = new Set(changedKeys.map(nameKey));
+  return [
+    'With Auto, the pods reload if the canary reads the edit. Otherwise they are replaced.',
+    'If nothing else shows that the files are valid, one pod is replaced for that.',
+    ...listAutoArrivals(policy)
+      .filter((it) => changed.has(nameKey(it)))
+      .map((it) => `The last edit of ${nameKey(it)}: ${it.how}.`),
+  ];
 }
 
 function describeUnmanaged({ total, managed }: PlanFacts['pods']): readonly string[] {

@@ -16,6 +16,7 @@ import { Problem } from '../../lib/text/problem.ts';
 import { findWaveToApprove } from '../actions/request.ts';
 import { describeWarnings, rolloutsOf } from '../cluster/objects.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
+import { type KeyArrival, listArrivals } from '../cluster/reads.ts';
 import { EMPTY_REPORT } from '../cluster/sidecar-log.ts';
 import { describeRollout, withOrigin } from '../show/history.ts';
 import { describePod } from '../show/policy-tree.ts';
@@ -105,6 +106,8 @@ export type PolicyView = {
   readonly waves: readonly WaveView[];
   /** The first gate is `readiness`. */
   readonly gates: readonly GateView[];
+  /** How the last edit of each key arrived. */
+  readonly arrivals: readonly KeyArrival[];
   /** Newest first. */
   readonly history: readonly RolloutView[];
 };
@@ -157,6 +160,7 @@ export function policyView({ policy, reloads, pods, lines }: ViewInput): PolicyV
     pods: pods instanceof Problem ? pods.message : pods.map((pod) => podView(pod, status, failed)),
     waves: waveViews(policy),
     gates: gateViews(policy, lines),
+    arrivals: listArrivals(policy),
     history: history.slice(0, MAX_ROLLOUTS).map(rolloutView),
   };
 }

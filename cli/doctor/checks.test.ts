@@ -80,7 +80,13 @@ for (const [status, expected, expectedUnknown, why] of [
 test('doctor does not tick a policy whose reloads nothing confirms', () => {
   const gates = { http: [{ name: 'orders', port: 80, path: '/orders' }] };
   const { problem, unknown } = checkPolicy(aPolicy(healthy, 'web', { gates }));
-  assert.deepEqual([problem, unknown], ['nothing confirms a reload: set handle.verify', true]);
+  assert.deepEqual(
+    [problem, unknown],
+    [
+      'nothing confirms a reload: set handle.verify, or set handle.restartOn.auto if the pods are safe to replace',
+      true,
+    ],
+  );
 });
 
 test('doctor does not tick a policy whose status is about an older spec', () => {

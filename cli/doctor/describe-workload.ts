@@ -1,7 +1,7 @@
 /** Makes the row of a workload: its protected pods, its deliveries, and what is broken now. */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { readDeliveries } from '../../lib/delivery/policy-deliveries.ts';
+import { type PolicyDelivery, readDeliveries } from '../../lib/delivery/policy-deliveries.ts';
 import { hasReason, readsLive, takesNoPods } from '../../lib/inject/claim.ts';
 import { sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { hasUnusableHandle, indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
@@ -16,11 +16,13 @@ import {
 } from '../../lib/workloads/workloads.ts';
 import { findUnlistedSources, warnOfUnconfirmed } from '../cluster/objects.ts';
 import { isReady } from '../cluster/pods.ts';
+import { listArrivals } from '../cluster/reads.ts';
 import { listSettledVerdicts } from '../cluster/verdicts.ts';
 import { formatWorkload, type NamedWorkload } from '../cluster/workloads.ts';
 import { collectInput, type Surroundings } from '../manifests/surroundings.ts';
 import { previewLabel } from '../preview/label.ts';
 import { findFleetPlace } from '../show/change-progress.ts';
+import { createRemarks } from './delivery-remarks.ts';
 import { findBlindness, listJudges } from './judges.ts';
 import { explainUnexamined, nameOtherWorkload } from './other-workloads.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
@@ -45,7 +47,7 @@ export function readWorkload(kind: WorkloadKind, raw: RawWorkload) {
 export function describeWorkload(state: WorkloadState): ProtectionRow {
   const { namespace, workload, policies, pods, preview } = state;
   const enforcing = policies.filter(isEnforcing);
-  const deliveries = describeDeliveries(state);
+  const deliveries = describeDeliveries(state, createRemarks(state));
   const isAllLive =
     deliveries.length > 0 && deliveries.every(({ delivery }) => delivery === 'Live');
   const acting = preview?.policy ? [preview.policy].filter(isEnforcing) : enforcing;
@@ -71,8 +73,14 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
     ],
     isExamined: true,
     problem: findProblem(state, name),
+    ...describeArrivals(policies),
     ...describeFleet(policies),
   };
+}
+
+function describeArrivals(policies: readonly ReloadPolicy[]): Pick<ProtectionRow, 'arrivals'> {
+  const arrivals = policies.flatMap(listArrivals);
+  return arrivals.length === 0 ? {} : { arrivals };
 }
 
 function describeFleet(policies: readonly ReloadPolicy[]): Pick<ProtectionRow, 'fleet'> {
@@ -122,6 +130,7 @@ export function describeOtherWorkloads(
         ],
         deliveries: describeDeliveries({ policies }),
         gap: findGapOfOther(namespace, pods, enforcing),
+        ...describeArrivals(policies),
         ...describeFleet(policies),
       };
     });
@@ -194,26 +203,33 @@ function findLackingPods(
   return first === undefined ? null : { isDown: false, ...first };
 }
 
-function describeDeliveries({
-  preview,
-  policies,
-  written,
-  workload,
-}: Pick<WorkloadState, 'preview' | 'policies' | 'written'> &
-  Partial<Pick<WorkloadState, 'workload'>>): ProtectionRow['deliveries'] {
+function describeDeliveries(
+  {
+    preview,
+    policies,
+    written,
+    workload,
+  }: Pick<WorkloadState, 'preview' | 'policies' | 'written'> &
+    Partial<Pick<WorkloadState, 'workload'>>,
+  remarkOn: ReturnType<typeof createRemarks> = () => [],
+): ProtectionRow['deliveries'] {
+  const describe = (it: PolicyDelivery, why: string) => ({
+    source: it.source,
+    delivery: it.delivery,
+    why: [why, ...remarkOn(it)].join('; '),
+  });
   if (preview !== undefined)
-    return preview.deliveries.sources.map(({ source, delivery, reason }) =>
+    return preview.deliveries.sources.map((it) =>
       preview.sidecarRefusal
-        ? { source, delivery: 'Live', why: preview.sidecarRefusal }
-        : { source, delivery, why: sayDeliveryReason(reason) },
+        ? { source: it.source, delivery: 'Live', why: preview.sidecarRefusal }
+        : describe(it, sayDeliveryReason(it.reason)),
     );
   return policies.flatMap((policy) =>
-    (written?.get(policy)?.sources ?? readDeliveries(policy, workload?.shape.uses)).map(
-      ({ source, delivery, reason }) => ({
-        source,
-        delivery,
-        why: reason === null ? `policy ${policy.metadata.name} says so` : sayDeliveryReason(reason),
-      }),
+    (written?.get(policy)?.sources ?? readDeliveries(policy, workload?.shape.uses)).map((it) =>
+      describe(
+        it,
+        it.reason ? sayDeliveryReason(it.reason) : `policy ${policy.metadata.name} says so`,
+      ),
     ),
   );
 }

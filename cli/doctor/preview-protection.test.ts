@@ -138,3 +138,34 @@ test('a CronJob that reads config is listed as unprotected', () => {
   const [row] = previewProtection([{ kind: 'CronJob', metadata: { name: 'a' }, spec }]);
   assert.match(`${row?.workload} ${row?.gap?.message}`, /^cronjob\/a unprotected/);
 });
+
+const CHECKSUM = { 'checksum/config': 'a'.repeat(64) };
+
+// biome-ignore format: a table
+for (const [what, given, expected] of [
+  ['a profile that reloads', {}, /; nginx can reload it: .*delivery=Auto$/],
+  ['an unknown program', { image: 'shop/app' }, /known in its pods$/],
+  ['a subPath', { subPath: 'a.conf' }, /known in its pods$/],
+  ['pods that get no sidecar', { user: { runAsNonRoot: true } }, /known in its pods$/],
+  ['a chosen Restart', { delivery: 'Restart', annotations: CHECKSUM }, /says so$/],
+  ['Auto', { delivery: 'Auto' }, /does not read an edit$/],
+  ['Auto and a checksum', { delivery: 'Auto', annotations: CHECKSUM }, /checksum\/config .* anyway: .* remove/],
+  ['the checksum of a Secret', { delivery: 'Auto', annotations: { 'checksum/secret': 'a'.repeat(64) } }, /does not read an edit$/],
+  ['a StatefulSet and a checksum', { kind: 'StatefulSet', annotations: CHECKSUM }, /checksum\/config .* anyway$/],
+] as const)
+  test(`status says how to save restarts only where that works: ${what}`, () => {
+    const { kind, image, subPath, user, delivery, annotations } = {
+      kind: 'Deployment', image: 'nginx', subPath: undefined, user: { runAsUser: 101 },
+      delivery: '', annotations: {}, ...given,
+    };
+    const volumeMounts = [{ name: 'config', mountPath: '/etc/nginx/conf.d', subPath }];
+    const spec = {
+      securityContext: user,
+      containers: [{ name: 'app', image, volumeMounts }],
+      volumes: [{ name: 'config', configMap: { name: 'web' } }],
+    };
+    const metadata = { name: 'web', annotations: { 'fleetreload.dev/delivery': delivery } };
+    const template = { metadata: { annotations }, spec };
+    const [row] = previewProtection([{ kind, metadata, spec: { replicas: 3, template } }]);
+    assert.match(row?.deliveries[0]?.why ?? '', expected);
+  });

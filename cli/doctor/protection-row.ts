@@ -14,6 +14,8 @@ import type { Protectable } from '../../lib/policy/protection.ts';
 import type { ClassLookup } from '../../lib/policy/read-policy.ts';
 import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
+import type { KeyArrival } from '../cluster/reads.ts';
+import type { Surroundings } from '../manifests/surroundings.ts';
 import type { LabelPreview } from '../preview/label.ts';
 import type { FleetPlace } from '../show/change-progress.ts';
 
@@ -36,6 +38,8 @@ export type ProtectionRow = {
     readonly delivery: string;
     readonly why: string;
   }[];
+  /** How the last edit of each key arrived. Absent if nothing is known. */
+  readonly arrivals?: readonly KeyArrival[];
   /** One entry for each of its policies. Absent outside a fleet. */
   readonly fleet?: readonly FleetPlace[];
   /** What is broken now, and the command that says more. */
@@ -72,6 +76,7 @@ export type WorkloadState = {
   readonly wanted: number;
   /** What the label would do. Set only for a workload without a policy. */
   readonly preview?: LabelPreview | undefined;
+  readonly previewIn?: (surroundings: Surroundings) => LabelPreview | undefined;
   /** What the policies from files would do. */
   readonly written?: ReadonlyMap<ReloadPolicy, PolicyDeliveries>;
   readonly classOf: ClassLookup;

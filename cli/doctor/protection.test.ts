@@ -162,7 +162,10 @@ test('a reload without verify is a gap, whatever the gates', () => {
     describeWorkload({ ...fullyProtected, policies: [policyOf({ ...HTTP_GATE, handle })] })
       .blindSpots;
   const signal = { process: 'varnishd' };
-  assert.deepEqual(gapsOf({ signal }), ['nothing confirms a reload: set handle.verify']);
+  assert.deepEqual(gapsOf({ signal }), [
+    'nothing confirms a reload: set handle.verify, or set handle.restartOn.auto if the pods are safe to replace',
+  ]);
+  assert.deepEqual(gapsOf({ signal, restartOn: { auto: true } }), []);
   assert.deepEqual(gapsOf({ signal, verify: { workers: 'Renewed' } }), []);
 });
 

@@ -102,7 +102,7 @@ test('lint reports unverified reloads with a separate exit code', () => {
   assert.equal(exitCode, 3);
   assert.match(
     stdout,
-    /^1 policy: 1 warning\nall\.yaml, document 1: ReloadPolicy web: nothing confirms that the apps have reloaded: set handle\.verify\n$/,
+    /^1 policy: 1 warning\nall\.yaml, document 1: ReloadPolicy web: nothing confirms that the apps have reloaded: set handle\.verify, or set handle\.restartOn\.auto .*\n$/,
   );
 });
 
@@ -367,4 +367,16 @@ test('lint notes a sidecar that would run as root only because the pod names no 
     const pod = podWith(`  securityContext: { runAsUser: ${user} }\n`);
     assert.doesNotMatch(lint(policy, CONFIG, pod).stdout, /root/);
   }
+});
+
+test('a policy with Auto needs nothing that confirms a reload', () =>
+  assert.equal(lint(POLICY.replace(/verify:.*/, 'restartOn: { auto: true } }')).exitCode, 0));
+
+test('a checksum in the pod template is named if the policy reloads', () => {
+  const annotations = `annotations: { checksum/config: ${'a'.repeat(64)} }, labels:`;
+  const pod = POD.replace('labels:', annotations);
+  const { stdout, exitCode } = lint(POLICY, pod);
+  assert.match(stdout, /changes checksum\/config replaces the pods anyway: to reload, remove/);
+  assert.equal(exitCode, 0);
+  assert.doesNotMatch(lint(POLICY.replace(/handle:.*/, ''), pod).stdout, /checksum/);
 });

@@ -7,11 +7,13 @@
 import { gatesIn } from '../../crds/gates/gates.ts';
 import { signalTarget } from '../../crds/handles/handle.ts';
 import { type ReloadClassSpec, type ReloadPolicy } from '../../crds/reload-policy.ts';
+import { readConfigShape } from '../../lib/delivery/config-shape.ts';
+import { readDeliveries } from '../../lib/delivery/policy-deliveries.ts';
 import { alwaysReplacesPods, mayReplacePods, takesNoPods } from '../../lib/inject/claim.ts';
 import { RUN_AS_USER } from '../../lib/inject/identity.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { sayDeliveryReason } from '../../lib/model/delivery.ts';
-import { canConfirm } from '../../lib/policy/confirmation.ts';
+import { adviseConfirmation, canConfirm } from '../../lib/policy/confirmation.ts';
 import { windowOf } from '../../lib/policy/planned-policy.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { type SchemaEntry } from '../../lib/preflight/schema-faults.ts';
@@ -21,6 +23,7 @@ import { warnOfDeadline } from '../../lib/workloads/replica-sets.ts';
 import { findUnlistedSources } from '../cluster/objects.ts';
 import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
 import { describeError, done, misused, type Outcome, refused } from '../terminal/outcome.ts';
+import { warnOfChecksums } from './checksum-restarts.ts';
 import {
   DRY_RUN_INJECTION,
   findPodTemplate,
@@ -130,7 +133,10 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     ...findLiveSources(objects),
     ...templates.flatMap((it) => findLeftOutConfig(it, policiesOf(it))),
   ];
-  const notes = templates.flatMap((it) => noteRootSidecar(it, policiesOf(it)));
+  const notes = templates.flatMap((it) => [
+    ...noteRootSidecar(it, policiesOf(it)),
+    ...noteChecksums(it, policiesOf(it)),
+  ]);
   const summary = `${countObjects(policies.length, others)}: ${countWarnings(warnings)}`;
   return {
     ...done([summary, ...warnings, ...notes, ...noteUnchecked(objects)].join('\n')),
@@ -186,6 +192,18 @@ function noteRootSidecar(
   ];
 }
 
+/** This is no warning: such an edit still arrives in waves, and the restart may be intended. */
+function noteChecksums(
+  { pod, owner, location }: PodTemplateRef & { readonly location: string },
+  selectingPolicies: readonly ReloadPolicy[],
+): readonly string[] {
+  if (selectingPolicies.length === 0) return [];
+  const { uses } = readConfigShape(pod, undefined);
+  const deliveries = selectingPolicies.flatMap((it) => readDeliveries(it, uses));
+  const notes = new Set(deliveries.flatMap((it) => warnOfChecksums(pod, it)));
+  return [...notes].map((note) => `${location}: ${owner.key}: ${note}`);
+}
+
 function findTemplates(objects: readonly LocatedObject[]) {
   const others = objects.map(({ value }) => value).filter(hasMetadata) as NamedWorkload[];
   return objects.flatMap(({ location, value }) => {
@@ -224,7 +242,10 @@ function findWeakChecks(
         `gate ${name} asks ${path}, as the readiness probe does: ask a path that uses the config, or remove the gate`,
     );
   if (!canConfirm(policy))
-    return ['nothing confirms that the apps have reloaded: set handle.verify', ...repeatedProbes];
+    return [
+      `nothing confirms that the apps have reloaded: ${adviseConfirmation(policy)}`,
+      ...repeatedProbes,
+    ];
   const hasGate =
     (errors?.mode ?? 'Enforce') === 'Enforce' ||
     gatesIn(policy.spec.gates, (_kind, _entry, name) => name).some((name) => name !== 'errors');

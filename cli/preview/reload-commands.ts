@@ -104,17 +104,6 @@ export function proposeCommand({ containers, volumes = [] }: PodSpec): ProposedC
   return null;
 }
 
-/** For an unknown program: commands to fill in, in the first container that mounts config. */
-export function proposeBlanks({ containers, volumes = [] }: PodSpec): ProposedCommand | null {
-  const app = containers.find((it) => listMountedSources(it, volumes).length > 0);
-  if (app === undefined) return null;
-  const handle = {
-    check: { container: app.name, command: ['COMMAND-THAT-CHECKS-THE-CONFIG'] },
-    exec: { container: app.name, command: ['COMMAND-THAT-RELOADS-THE-APP'] },
-  };
-  return { handle, sources: listMountedSources(app, volumes) };
-}
-
 function listMountedSources({ volumeMounts = [] }: Container, volumes: readonly Volume[]) {
   const mounted = volumes.filter(({ name }) => volumeMounts.some((it) => it.name === name));
   return referencesIn({ volumes: mounted });

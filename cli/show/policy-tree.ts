@@ -16,7 +16,7 @@ import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { describeWarnings } from '../cluster/objects.ts';
 import { type ObservedPod, runningRevision } from '../cluster/pods.ts';
-import { describeChangedFile } from '../cluster/reads.ts';
+import { listArrivals, nameKey } from '../cluster/reads.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { findVerdict } from '../cluster/verdicts.ts';
 import { findFleetPlace, isAlarming } from './change-progress.ts';
@@ -65,7 +65,7 @@ export function buildPolicyTree(snapshot: PolicySnapshot): Branch {
         : []),
       ...fleetBranches(policy),
       ...describeWarnings(policy).map((warning) => ({ line: [['yellow', warning]] }) as const),
-      ...readBranches(status),
+      ...readBranches(policy),
       ...(rollout ? [rollout] : []),
       ...(podsOrProblem instanceof Problem
         ? [{ line: ['pods are not known'], message: podsOrProblem.message }]
@@ -86,10 +86,10 @@ function withoutRepeats(branch: Branch, said: string): Branch {
   };
 }
 
-function readBranches({ reads }: ReloadPolicyStatus): readonly Branch[] {
-  const branches = (reads?.changed ?? []).map((file): Branch => {
-    const text = describeChangedFile(file);
-    return { line: [file.unread > 0 ? ['yellow', text] : text] };
+function readBranches(policy: ReloadPolicy): readonly Branch[] {
+  const branches = listArrivals(policy).map((arrival): Branch => {
+    const text = `${nameKey(arrival)}: ${arrival.how}`;
+    return { line: [arrival.isMissed ? ['yellow', text] : text] };
   });
   return branches.length === 0 ? [] : [{ line: ['changed files'], branches }];
 }

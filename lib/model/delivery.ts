@@ -88,13 +88,40 @@ export function sayHowToUndoLive(source: string): string {
   return `to roll out ${source} in waves again, add ${source}=Restart to the workload's annotation fleetreload.dev/delivery, and run kubectl reload pin`;
 }
 
-/** What to do about a file that the app has not read, if its pods are not safe to replace. */
-export function adviseReload(harm: string): string {
-  return `a restart could do harm, because ${sayDeliveryReason(harm)}. Tell the app to reload. For later edits, ${HOW_TO_RELOAD}`;
+export const ANNOTATE_AUTO = 'annotate the workload with fleetreload.dev/delivery=Auto';
+
+const HOW_TO_RELOAD =
+  'annotate the workload with fleetreload.dev/delivery=Reload if its profile has a signal, or write a policy with a handle that reloads';
+
+/** What decides the advice about files that the app is not known to have loaded. */
+export type ReloadSetup = {
+  readonly isGenerated: boolean;
+  readonly isAuto: boolean;
+  readonly harm: string | undefined;
+  /** The signal of the handle, if it sends one. */
+  readonly signal?: string | undefined;
+};
+
+/** Null if the policy has Auto, or if its pods must not be replaced. */
+export function sayHowToGetAuto({ isGenerated, isAuto, harm }: ReloadSetup): string | null {
+  if (isAuto || harm !== undefined) return null;
+  // The operator would overwrite an edit of a generated policy. It knows no harm of a written one.
+  return isGenerated ? ANNOTATE_AUTO : 'set handle.restartOn.auto if the pods are safe to replace';
 }
 
-export const HOW_TO_RELOAD =
-  'annotate the workload with fleetreload.dev/delivery=Reload if its profile has a signal, or write a policy with a handle that reloads';
+/** A profile's signal is known to be right. That of a person may be one that reopens the logs. */
+export function doubtSignal({ isGenerated, signal }: ReloadSetup): string | null {
+  return isGenerated || signal === undefined ? null : `${signal} may be the wrong signal`;
+}
+
+/** How later edits get a file to an app that has not read it. Null if nothing is to be changed. */
+export function adviseOnUnread(setup: ReloadSetup): string | null {
+  const doubt = doubtSignal(setup);
+  const remedy = setup.harm === undefined ? sayHowToGetAuto(setup) : HOW_TO_RELOAD;
+  if (doubt === null) return remedy && `for later edits, ${remedy}`;
+  const otherwise = remedy && `. If the app reads such a file only at its start, ${remedy}`;
+  return `${doubt}, so check handle.signal${otherwise ?? ''}`;
+}
 
 /** Returns the text for a code. An unknown code, as from a newer operator, is returned as it is. */
 export function sayDeliveryReason(reason: string): string {

@@ -5,6 +5,7 @@ import { commandOf, confirmsEdits } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { withoutHash } from '../../crds/source.ts';
 import { isGenerated } from '../inject/claim.ts';
+import { type ReloadSetup, sayHowToGetAuto } from '../model/delivery.ts';
 import { keyOfSource } from '../sources/source-cache.ts';
 
 type ChosenDelivery = {
@@ -39,8 +40,27 @@ export function canConfirm(policy: ReloadPolicy): boolean {
   const showsReads = command === undefined || isOnlyKill(command);
   const deliveries = (status?.deliveries ?? []).map((it) => ({ ...it, source: keyOfSource(it) }));
   return (
+    spec.handle.restartOn?.auto === true ||
     confirmsEdits(spec.handle) ||
     (checksFiles && showsReads) ||
     listProfiledSources(policy, deliveries).length > 0
   );
+}
+
+export function describeSetup(policy: ReloadPolicy): ReloadSetup {
+  const { restartOn, signal } = policy.spec.handle;
+  return {
+    isGenerated: isGenerated(policy),
+    isAuto: restartOn?.auto === true,
+    harm: policy.status?.memory?.harm,
+    signal: signal?.signal,
+  };
+}
+
+/** For a policy that cannot confirm its reloads. */
+export function adviseConfirmation(policy: ReloadPolicy): string {
+  // The operator would overwrite an edit of a generated policy.
+  const verify = `${isGenerated(policy) ? 'write a policy with' : 'set'} handle.verify`;
+  const getAuto = sayHowToGetAuto(describeSetup(policy));
+  return getAuto === null ? verify : `${verify}, or ${getAuto}`;
 }

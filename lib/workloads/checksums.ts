@@ -16,11 +16,16 @@ const NAME_LENGTH = 8;
 
 type Checksummed = { readonly checksums?: readonly string[] };
 
-/** Each entry is a short hash of the annotation's name, followed by one of its value. */
-export function listChecksums(annotations: Labels = {}): readonly string[] {
-  const found = Object.entries(annotations).filter(
+/** The names and values of the annotations that are checksums. */
+export function findChecksums(annotations: Labels | undefined): readonly [string, string][] {
+  return Object.entries(annotations ?? {}).filter(
     ([name, value]) => CHECKSUM_NAME.test(name) && DIGEST.test(value),
   );
+}
+
+/** Each entry is a short hash of the annotation's name, followed by one of its value. */
+export function listChecksums(annotations: Labels = {}): readonly string[] {
+  const found = findChecksums(annotations);
   if (found.length > MAX_PER_TEMPLATE) return [];
   return found.map(([name, value]) => shortHash(name, NAME_LENGTH) + shortHash(value, 8));
 }

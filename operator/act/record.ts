@@ -297,6 +297,7 @@ function collectStatusInput(observed: Observed, context: ActContext): StatusInpu
     leftoverPins: observed.leftoverPins,
     startupSources: observed.startupSources,
     editedAt: reading.kind === 'present' ? latest([...reading.editedAt.values()]) : undefined,
+    signal: policy.spec.handle.signal?.signal,
     hasAskedForReloads: !isGenerated(policy) && !alwaysReplacesPods(policy),
     namespace: policy.metadata.namespace,
     pinCommand: `kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`,

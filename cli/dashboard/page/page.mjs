@@ -10,7 +10,7 @@ import { byId, h, mark, show } from './dom.mjs';
 import { explanation } from './explanation.mjs';
 import { hashParams, listen } from './live.mjs';
 import { cellAfter, podMap } from './pod-map.mjs';
-import { diff, gates, history, waves } from './rollout.mjs';
+import { arrivals, diff, gates, history, waves } from './rollout.mjs';
 import { sharedChanges } from './shared-changes.mjs';
 import { lookOf, pill } from './states.mjs';
 import { count, formatTime, policyKey } from './words.mjs';
@@ -125,6 +125,7 @@ function drawPolicy(policy) {
   const right = [
     h('section.card.rollout', { 'data-key': 'waves', 'data-ticks': true }, waves(policy, now())),
     h('section.card.gated', { 'data-key': 'gates' }, gates(policy)),
+    policy.arrivals.length > 0 && h('section.card', { 'data-key': 'arrivals' }, arrivals(policy)),
   ];
   (isRightShorter ? right : left).push(past);
   show(

@@ -178,6 +178,20 @@ function gateItem({ name, verdict, message, line, rates }) {
   );
 }
 
+/** @param {PolicyView} policy */
+export function arrivals({ arrivals: all }) {
+  const items = all.map(({ kind, name, key, how, isMissed }) =>
+    h(
+      'li',
+      {},
+      isMissed ? mark('!', 'warn') : mark('·', 'muted'),
+      h('div', {}, h('b', {}, key), h('span.muted', {}, ` of ${kind} ${name}`)),
+      h('span.state', {}, how),
+    ),
+  );
+  return [h('h2', {}, 'Last edit of each key'), h('ul.arrivals', {}, items)];
+}
+
 const [WIDTH, HEIGHT] = [300, 96];
 
 /**

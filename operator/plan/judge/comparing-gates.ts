@@ -46,7 +46,7 @@ export function judgeComparison(
   const verdict = judgeLastComparison(view, gate, measurements);
   const noticedAt = verdict.kind === 'pass' ? deadNodeNoticedAt(view, measurements) : null;
   if (noticedAt !== null && now < noticedAt) {
-    const message = "a canary's log cannot be read, so its node may be dead";
+    const message = "waiting for a canary's log, which its kubelet has not sent yet";
     return { gate: gate.name, kind: 'unknown', message, until: noticedAt };
   }
   // The measurements were lost with the last leader. They are taken again if pods are on stable.

@@ -1,6 +1,7 @@
 /** Gives the message of a rollout that has succeeded. */
 
 import { rankByFinding, sayFindings } from '../../../lib/model/findings.ts';
+import { findEvidence } from '../../../lib/model/progress.ts';
 import type { WaveRecord } from '../../../lib/model/situation.ts';
 import { formatDuration } from '../../../lib/model/words.ts';
 import { isEditUnread, isPinnedTo } from '../pods/index.ts';
@@ -13,7 +14,25 @@ import { wasRolloutBlind } from './seen-signals.ts';
 
 /** Findings come first, because a long message is cut. */
 export function sayChecked(view: ActiveView): string {
-  return [...sayFindings(view.rollout.waves), sayChecks(view)].join('; ');
+  return [...sayFindings(view.rollout.waves), ...sayArrival(view), sayChecks(view)].join('; ');
+}
+
+/** With `restartOn.auto`, only the rollout knows whether pods have reloaded or were replaced. */
+function sayArrival(view: ActiveView): readonly string[] {
+  const { policy, state, rollout, candidate, stable, pods, replacesPods } = view;
+  const isEditAlone = candidate !== stable && recordsOfRollout(view).length === 0;
+  if (policy.auto === undefined || !isEditAlone || passesAtZero(view) || isEditUnread(view))
+    return [];
+  const hasReplaced = findEvidence(state, candidate)?.replacedWave?.rollout === rollout.number;
+  if (!replacesPods && !hasReplaced) return ['the pods reloaded, and none was replaced'];
+  // Kubernetes gives the time of a pod's creation in whole seconds.
+  const startedAt = 1000 * Math.floor((rollout.startedAt ?? 0) / 1000);
+  const kept = pods.filter((pod) => pod.bornAt < startedAt && !pod.isLost).length;
+  if (!hasReplaced || kept === 0) return ['the pods were replaced'];
+  const others = pods.length - kept;
+  return [
+    `${kept} of ${pods.length} pods reloaded, and ${others} ${others === 1 ? 'was' : 'were'} replaced`,
+  ];
 }
 
 /** Says what was checked or skipped, for example "3 pods stayed Ready for 30s". */

@@ -85,6 +85,11 @@ export function describeWait(snapshot: Snapshot, pod: TargetPod): string | null 
 
 /** Names those of the pods that cannot reload yet. Null if there is none. */
 export function sayStartingApps(snapshot: Snapshot, pods: readonly TargetPod[]): Reason | null {
-  const messages = pods.flatMap((pod) => describeWait(snapshot, pod) ?? []).toSorted();
-  return messages.length === 0 ? null : { reason: 'AppStarting', text: sentence(messages) };
+  const awaited = pods.filter((pod) => describeWait(snapshot, pod) !== null);
+  if (awaited.length === 0) return null;
+  const text = sentence(awaited.flatMap((pod) => describeWait(snapshot, pod) ?? []).toSorted());
+  // An app that has passed its probe has most likely started, and will never have the handler.
+  const lacksHandler = ({ ready, isUnprobed, refused }: TargetPod) =>
+    ready && !isUnprobed && refused?.obstacle === 'Uncaught';
+  return { reason: awaited.every(lacksHandler) ? 'NoSignalHandler' : 'AppStarting', text };
 }

@@ -83,6 +83,8 @@ export type StatusInput = {
   readonly lastVerdicts?: readonly VerdictGroup[] | undefined;
   /** A person wrote the policy, with a handle that reloads. */
   readonly hasAskedForReloads?: boolean;
+  /** The signal of the handle, if it sends one. */
+  readonly signal?: string | undefined;
   readonly namespace: string;
   /** The command that protects this policy's existing pods. */
   readonly pinCommand: string;

@@ -1,6 +1,6 @@
 /** Says what a person can do about pods that lack the edit, or are not known to run it. */
 
-import { HOW_TO_RELOAD } from '../../../lib/model/delivery.ts';
+import { adviseOnUnread, type ReloadSetup, sayHowToGetAuto } from '../../../lib/model/delivery.ts';
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import type { VerdictCode } from '../../../lib/model/verdicts.ts';
 import type { StatusFacts } from './check-phase.ts';
@@ -21,9 +21,11 @@ export function adviseOnVerdict(
   const [first] = affected.pods;
   // The operator would overwrite an edit of a generated policy.
   const set = facts.situation.isGenerated ? 'write a policy with' : 'set';
+  const getAuto = sayHowToGetAuto(describeSetup(facts));
+  const orAuto = getAuto === null ? '' : `. To replace pods when in doubt, ${getAuto}`;
   switch (code) {
     case 'Unread':
-      return adviseOnFailedStart(affected, facts) ?? adviseOnUnread(affected, facts);
+      return adviseOnFailedStart(affected, facts) ?? adviseLaterAndNow(affected, facts);
     case 'OldVariable':
     case 'LeftoverPin':
     case 'NextStart':
@@ -39,9 +41,9 @@ export function adviseOnVerdict(
       return "check the chart's value podLogs, and that the pattern is not slow to compile";
     case 'SharedMount':
     case 'NotSeenRead':
-      return `to confirm reloads, ${set} handle.verify`;
+      return `to confirm reloads, ${set} handle.verify${orAuto}`;
     case 'Unchecked':
-      return `to confirm reloads, ${set} handle.check, preflight.command or handle.verify. A verify that compares a key confirms only the edits of that key`;
+      return `to confirm reloads, ${set} handle.check, preflight.command or handle.verify. A verify that compares a key confirms only the edits of that key${orAuto}`;
     case 'Loading':
     case 'OtherRevision':
     case 'Unmanaged':
@@ -65,13 +67,15 @@ function adviseOnFailedStart({ pods }: Affected, { health }: Facts): string | nu
   return `fix or revert the edit before you restart more pods, because ${failing.name} fails on it (${failing.message})`;
 }
 
-function adviseOnUnread(affected: Affected, facts: Facts): string {
-  const { isGenerated, harm } = facts.situation;
-  const howToRestart = isGenerated
-    ? 'annotate the workload with fleetreload.dev/delivery=Restart'
-    : 'list the key in handle.restartOn.keys';
-  const setting = harm === undefined ? howToRestart : HOW_TO_RELOAD;
-  return `for later edits, ${setting}. For this one, ${adviseRestart(affected, facts)}`;
+function describeSetup({ situation, input }: Facts): ReloadSetup {
+  const { isGenerated = false, harm, policy } = situation;
+  return { isGenerated, isAuto: policy.auto !== undefined, harm, signal: input.signal };
+}
+
+function adviseLaterAndNow(affected: Affected, facts: Facts): string {
+  const later = adviseOnUnread(describeSetup(facts));
+  const now = adviseRestart(affected, facts);
+  return later === null ? now : `${later}. For this edit, ${now}`;
 }
 
 /** `rollout restart` replaces no pod of a workload whose pods a person updates one by one. */

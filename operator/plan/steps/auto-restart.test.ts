@@ -188,3 +188,25 @@ test('a canary that a pause keeps from being replaced gets its old files back', 
   fake.say({ pause: null });
   assert.ok(await fake.runs(600, () => fake.progress?.outcome === 'RolledBack'), fake.message);
 });
+
+// biome-ignore format: a table
+for (const [reader, policy, replicas, words] of [
+  [WATCHES, CHECKED, 10, 'the pods reloaded, and none was replaced'],
+  [WATCHES, {}, 10, '9 of 10 pods reloaded, and 1 was replaced'],
+  [WATCHES, {}, 1, 'the pods were replaced'],
+  [READS_ONCE, {}, 10, 'the pods were replaced'],
+] as const)
+  test(`a success with ${replicas} replicas says: ${words}`, async () => {
+    const fake = await anAutoCluster(reader, { policy, replicas });
+    for (const text of ['good 2, port 80', 'good 3, port 80']) {
+      await playEdit(fake, text);
+      assert.match(fake.message, new RegExp(`is stable: ${words};`));
+    }
+  });
+
+test('a reload that follows a restart is not called a restart', async () => {
+  const fake = await anAutoCluster(WATCHES_SETTINGS, { policy: CHECKED });
+  await playEdit(fake, 'good 1, port 81');
+  await playEdit(fake, 'good 2, port 81');
+  assert.match(fake.message, /is stable: the pods reloaded, and none was replaced;/);
+});

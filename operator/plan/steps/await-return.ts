@@ -41,6 +41,7 @@ const TRANSIENT_REASONS: ReadonlySet<Reason['reason']> = new Set([
   'RevisionComesNext',
   'PodsWait',
   'AppStarting',
+  'NoSignalHandler',
   'BudgetExhausted',
 ]);
 
