@@ -63,7 +63,7 @@ function readManifests(file: string): string {
   return readFileSync(file, 'utf8').replaceAll(/(?<=image: )localhost\/\S+/g, replaceImage);
 }
 
-async function applyFiles(...files: readonly string[]): Promise<void> {
+export async function applyFiles(...files: readonly string[]): Promise<void> {
   await applyText(files.map(readManifests).join('\n---\n'));
 }
 

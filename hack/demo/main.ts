@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { styleText } from 'node:util';
 import { median } from '../bench/findings.ts';
 import { ACTS, type Facts, perform, releaseBadly } from './acts.ts';
+import { AUTO_ACTS, performAutoActs } from './auto-acts.ts';
 import {
   askPod,
   createObserver,
@@ -45,6 +46,8 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   const { promises, ...release } = await releaseBadly(signal);
   const story = 'One pod got it and failed. It was rolled back, and Helm reported an error.';
   const broken = [...reportAct({ story, ...release }, promises)];
+  broken.push(...(await performAutoActs(2)));
+  const firstNumber = 2 + AUTO_ACTS.length;
 
   say();
   say(`Ten nginx pods with a ReloadPolicy, under ${REQUESTS_A_SECOND} requests a second.`);
@@ -52,14 +55,14 @@ async function runDemo(signal: AbortSignal): Promise<boolean> {
   say('The demo shortens the bakes. For waves that are safe to copy, see examples/nginx.');
   const firstPodTimesMs: number[] = [];
   for (const [index, act] of ACTS.entries()) {
-    title(index + 2, act.title);
+    title(firstNumber + index, act.title);
     const facts = await perform(act, observer, load);
     broken.push(...reportEdit(act, facts));
     const first = msUntilFirstReload(facts);
     if (facts.reload?.status?.outcome === 'Succeeded' && first !== null)
       firstPodTimesMs.push(first);
   }
-  broken.push(...(await performFleetAct(ACTS.length + 2, HELM_TENANTS)));
+  broken.push(...(await performFleetAct(firstNumber + ACTS.length, HELM_TENANTS)));
 
   say();
   await reportPlainPods();
