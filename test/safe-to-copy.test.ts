@@ -23,7 +23,7 @@ test('every policy in the examples and the docs is safe to copy', () => {
     findSpecs(text).map((spec) => ({ page, spec })),
   );
   const withWaves = specs.filter(({ spec }) => spec.waves).map(({ page }) => page);
-  for (const page of ['README.md', 'docs/tutorials/quickstart.md', 'examples/nginx/3-policy.yaml'])
+  for (const page of ['README.md', 'docs/guides/reloadpolicy.md', 'examples/nginx/3-policy.yaml'])
     assert.ok(withWaves.includes(page), `the waves of ${page} are not found`);
   assert.deepEqual(
     specs.flatMap(({ page, spec }) => findRisks(spec).map((risk) => `${page}: ${risk}`)),

@@ -9,7 +9,7 @@ test('the terminal in README.md shows what the quickstart types and what a clust
     picture(),
     'make generate draws it again',
   );
-  assert.match(picture(), /class="mistake"[^]*class="printed"[^\n]*container nginx/);
+  assert.match(picture(), /class="mistake"[^]*class="printed"[^\n]*nginx master/);
 });
 
 test('docs/operations/monitoring.md shows the spans that the operator sends', () => {

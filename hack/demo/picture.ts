@@ -25,15 +25,15 @@ export function picture(): string {
   const at = blocks.findIndex(({ text }) => text.includes(MISTAKE));
   const typed = commandsIn(blocks[at]?.text ?? '');
   const printed = (blocks[at + 1]?.text ?? '').trimEnd().split('\n');
-  if (typed.length !== printed.length)
-    throw new Error(`${PAGE}: each command of the bad edit has to print one line`);
+  // The first and the last command print one line each.
+  const outputs = [printed.slice(0, 1), printed.slice(1, -1), printed.slice(-1)];
+  if (typed.length !== outputs.length)
+    throw new Error(`${PAGE}: the bad edit has to have three commands`);
   const lines = typed.flatMap((command, i) => {
-    // Readers do not need the output of `kubectl wait`.
-    if (command.startsWith('kubectl wait')) return [];
     const rows = `$ ${command}`.split('\n').flatMap(wrapLine);
     return [
       ...rows.map((text): Line => ({ kind: text.includes(MISTAKE) ? 'mistake' : 'typed', text })),
-      ...wrapLine(printed[i] ?? '').map((text): Line => ({ kind: 'printed', text })),
+      ...(outputs[i] ?? []).flatMap(wrapLine).map((text): Line => ({ kind: 'printed', text })),
     ];
   });
   return drawTerminal(lines);

@@ -148,7 +148,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   AwaitingReadinessGate:
     'The controller of a readiness gate, such as a load balancer, may need that long to notice a bad edit. Only the first wave waits for it. Wait, or run `kubectl reload promote POLICY`.',
   AwaitingReads:
-    'The app read these files at its start, and has not read their new content. An app that polls needs only time. Otherwise the edit goes on after the bake, and the status says [`RestartNeeded`](#restartneeded).',
+    'The app read these files at its start, and has not read their new content. An app that polls needs only time. Otherwise [`Auto`](../guides/protect.md#reload-if-it-can) replaces the pods. Without it, the edit goes on after the bake, and the status says [`RestartNeeded`](#restartneeded).',
   ProvingFiles:
     'With `Auto`, the other pods reload after this bake. With `handle.check` or `verify.log`, no pod is replaced.',
   ReplacingUnread:
@@ -214,6 +214,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'A pod failed, but the edit may not be the cause. The edit gets a second try. Look for a cause that all pods share.',
   AppStarting:
     'A signal could end an app that is starting, so the app is told later. Usually you need to do nothing. If the message names a process, a signal or a port that the app will never have, correct `handle`. Otherwise the edit fails five minutes after the start of the container.',
+  NoSignalHandler:
+    'The signal would end the app, so it is not sent. Look up the signal in the manual of the app, and correct `handle.signal`. Some apps install their handler after they are Ready, so the edit fails only five minutes after the start of the container.',
   CanaryInBackOff:
     'The kubelet waits up to five minutes before it restarts a container that has crashed several times. To skip that wait, delete the pod.',
   CanaryReloading:
@@ -263,7 +265,7 @@ export const ADVICE_ON_PODS: Readonly<
   ReadsLive:
     'Edits arrive as they would without Fleet Reload. `kubectl reload status` gives the reason for each source.',
   SourceReadLive:
-    'Edits of one source arrive as they would without Fleet Reload, because the sidecar cannot deliver it, or because it [keeps changing](../guides/protect.md#sources-that-keep-changing). The other sources are protected. [Choose its delivery yourself](../guides/protect.md#choose-it-yourself): `Restart` protects it, and `Live` accepts the gap.',
+    'Edits of one source arrive as they would without Fleet Reload, because the sidecar cannot deliver it, or because it [keeps changing](../reference/delivery-cases.md#sources-that-keep-changing). The other sources are protected. [Choose its delivery yourself](../guides/protect.md#choose-it-yourself): `Restart` protects it, and `Live` accepts the gap.',
   InvalidDelivery:
     'Correct the annotation or field that the message names. No serving pod is replaced while an annotation is invalid. A live source that a binding class forbids rolls out in waves.',
   SidecarMissing:

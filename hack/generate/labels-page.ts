@@ -25,8 +25,8 @@ const SET_BY_USERS: Entries = {
     "Names the ReloadClass of a generated policy. The workload's annotation wins.",
   ],
   delivery: [
-    'annotation of a workload',
-    'Chooses [how edits arrive](../guides/protect.md#choose-it-yourself), such as `Watch` or `Restart, flags=Watch`.',
+    'annotation of a workload or Namespace',
+    'Chooses [how edits arrive](../guides/protect.md#choose-it-yourself), such as `Auto`, `Watch` or `Restart, flags=Watch`. A Namespace can only have `Auto`.',
   ],
   fleet: ['label of a Namespace', 'Names the ReloadClass of its [fleet](../guides/fleets.md).'],
   freeze: [
@@ -160,7 +160,7 @@ This page lists all labels and annotations that Fleet Reload defines. The public
 
 ## Public: you set them
 
-Set those of a pod in its workload's pod template. For [other owners](../guides/protect.md#argo-rollouts-and-other-owners), a workload's annotations go on the pods.
+Set those of a pod in its workload's pod template. For [other owners](delivery-cases.md#other-owners), a workload's annotations go on the pods.
 
 ${renderTable(SET_BY_USERS)}
 

@@ -29,7 +29,7 @@ story(
       () => status().message?.includes(advice) === true,
     );
 
-    const pinned = await web.runCommand(fromReadme(/^kubectl reload pin .*/m, namespace));
+    const pinned = await web.runCommand(fromReadme(/^kubectl reload pin web .*/m, namespace));
     assert.deepEqual(
       [pinned.status, pinned.stdout],
       [0, 'all pods of web are protected\n'],
