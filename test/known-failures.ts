@@ -24,14 +24,7 @@ export const APPS: readonly KnownFailure[] = [
 ];
 
 /** Stories of `make suite NAME=twin`. */
-export const TWIN: readonly KnownFailure[] = [
-  {
-    name: 'sidecar-cannot-start',
-    breaks: ['status'],
-    fault:
-      'The pods run the release without sidecars, but the policy still waits for its first wave.',
-  },
-];
+export const TWIN: readonly KnownFailure[] = [];
 
 /** Seeds and stories of `test/node-only/simulation`. */
 export const SIMULATIONS: readonly KnownFailure[] = [

@@ -50,7 +50,9 @@ export function judgeWave(view: ActiveView): WaveVerdict {
 
   // In a release, the wave also waits for pods of the new template that it does not have yet.
   const lacksReleasePods = countUnreleased(view) > 0;
-  const isWaveEmpty = answers.length === 0 && !lacksReleasePods;
+  // Pods that cannot get the sidecar never join the wave.
+  const isLeftOut = areAllUnmanaged(pods) && view.owners.some((it) => it.ownPace === 'LeftOut');
+  const isWaveEmpty = answers.length === 0 && (!lacksReleasePods || isLeftOut);
   if (isWaveEmpty) {
     if (lacksSilentPods(view)) return waitAndResetBake({ reason: 'AwaitingReports' });
     const reason = findObstacles(view, { outside: sayLostPods(view) }) ?? whyWaveIsEmpty(pods);
