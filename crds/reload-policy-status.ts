@@ -339,7 +339,7 @@ export const ReloadPolicyStatus = z.object({
     .array(SourceDelivery)
     .max(SOURCES_MAX)
     .optional()
-    .describe('How edits to each source reach the pods. Only set for generated policies.'),
+    .describe('How edits to each source reach the pods. Only set if the operator chooses that.'),
   observedSources: z
     .array(ObservedSource)
     .max(SOURCES_MAX)

@@ -19,6 +19,7 @@ import {
   reloadsAt,
 } from '../../lib/kube/client.ts';
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
+import { withChosenFields } from '../../lib/policy/chosen-fields.ts';
 import { adviseConfirmation, canConfirm } from '../../lib/policy/confirmation.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
@@ -160,8 +161,8 @@ export async function findPolicy(cluster: Cluster, name: string): Promise<Reload
 }
 
 /**
- * Adds the defaults and the fields of the class to a stored policy. Unknown fields are kept, so
- * that `get -o yaml` shows them.
+ * Adds the defaults, the fields of the class and a chosen handle to a stored policy. Unknown fields
+ * are kept, so that `get -o yaml` shows them.
  */
 export function withEffectiveSpec(policy: ReloadPolicy, classOf: ClassLookup): ReloadPolicy {
   const own = splitOwnSpec(overlay(DEFAULTS, policy.spec), policy.spec);
@@ -173,7 +174,10 @@ export function withEffectiveSpec(policy: ReloadPolicy, classOf: ClassLookup): R
     policy.status?.reasons?.some(
       ({ reason }) => reason === 'Observing' || reason === 'ObservingPinnedPods',
     );
-  return { ...policy, spec: inheritsObserve ? { ...spec, mode: 'Observe' } : spec };
+  return withChosenFields(
+    { ...policy, spec: inheritsObserve ? { ...spec, mode: 'Observe' } : spec },
+    'handle' in policy.spec ? undefined : policy.status?.memory?.chosen,
+  );
 }
 
 /** Stands for each class if the user may not list them. A Role in a namespace cannot allow that. */
@@ -343,7 +347,11 @@ export function findUnlistedSources(
   const coversAll = (policy: ReloadPolicy) =>
     isGenerated(policy) || policy.spec.sources.length === 0;
   if (enforcing.length === 0 || enforcing.some(coversAll)) return [];
-  const listed = enforcing.flatMap(sourcesOfPolicy);
+  // A chosen handle lists only the sources that are not Live. The deliveries have the others.
+  const listed = enforcing.flatMap((it) => [
+    ...sourcesOfPolicy(it),
+    ...(it.status?.deliveries ?? []),
+  ]);
   // A sidecar in the template mounts our stable copies.
   const unlisted = configIn(template.spec).filter((reference) => {
     const { isLive, hasStable } = indexReferences([reference, withoutHash(reference)]);

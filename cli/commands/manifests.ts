@@ -200,7 +200,7 @@ export function proposePolicy(
     return isGuess ? { ...outcome, stdout: outcome.stdout + OTHER_HANDLES } : outcome;
   }
 
-  // A policy without a `handle` restarts the pods, unless that could do harm.
+  // A policy without a `handle` gets the label's deliveries, and so may ask for that sidecar, too.
   if (deliveries.harm !== null)
     return print(
       {},
@@ -208,7 +208,7 @@ export function proposePolicy(
       ...(sidecarRefusal === null ? [] : [`the sidecar cannot be added: ${sidecarRefusal}`]),
     );
   return print(
-    {},
+    sidecarRefusal !== null && byLabel.sidecarRefusal !== null ? { handle: { restart: {} } } : {},
     sidecarRefusal === null
       ? RESTART_NOTE
       : `the policy restarts pods, because the sidecar cannot be added: ${sidecarRefusal}`,

@@ -182,12 +182,13 @@ async function askOperator(raw: NamedWorkload, secret: object | null, fields: ob
     sees: SEES_ALL,
   } as unknown as ObserveContext;
 
-  const deliveries =
-    (await deliveriesOfPolicy(policy, context)) ??
-    (await deliveriesWithoutHandle(policy, () => [workload], context));
+  const selection = { workloads: [workload], pods: selected, templates: [] };
+  const written = await deliveriesWithoutHandle(policy, selection, context);
+  const deliveries = (await deliveriesOfPolicy(policy, context)) ?? written.deliveries;
   const chosen = deliveries?.sources[0]?.delivery;
   if (fields === null) return chosen;
-  const listed = await withSources(policy, { selected, templates: [], deliveries }, {}, context);
+  const readers = { selected, templates: [], deliveries };
+  const listed = await withSources(written.policy, readers, {}, context);
   const isFollowed = sourcesOf(listed.policy.spec.sources).map(keyOfSource).includes(KEY);
   return isFollowed ? (chosen ?? 'Restart') : 'Live';
 }

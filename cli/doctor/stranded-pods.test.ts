@@ -21,7 +21,7 @@ const pods = [
   { name: 'web-2', slot: 'b', refersTo: [`ConfigMap/web-${STABLE}`] },
 ] as unknown as Pod[];
 
-const written = aPolicy(healthy, 'web', { handle: { restart: {} } });
+const written = aPolicy(healthy, 'web', { sources: [], handle: { restart: {} } });
 const generated = (delivery: 'Restart' | 'Watch') => ({
   ...written,
   metadata: { ...written.metadata, labels: { [GENERATED_LABEL]: 'web' } },

@@ -11,8 +11,8 @@ import {
   type DeliveryInput,
   harmOfReplacing,
 } from '../../lib/delivery/choose-deliveries.ts';
+import { chooseWithoutHandle } from '../../lib/delivery/policy-deliveries.ts';
 import { profilesOfClass, recognizePrograms } from '../../lib/delivery/recognize-programs.ts';
-import { chooseWithoutHandle } from '../../lib/delivery/written-deliveries.ts';
 import { alwaysReplacesPods, isGenerated, takesNoPods } from '../../lib/inject/claim.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { HARMS } from '../../lib/model/delivery.ts';
@@ -61,7 +61,7 @@ export async function findStrandedPods(
       policiesAt(namespace, policy.metadata.name),
     );
     if (stored === null || stored.spec.handle !== undefined) return null;
-    next = chooseWithoutHandle([
+    next = chooseWithoutHandle(policy.spec, [
       state.inputIn(policy.spec.className ?? '', await readSurroundings()),
     ]);
   }

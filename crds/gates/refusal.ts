@@ -3,7 +3,7 @@ import { containerName } from '../names.ts';
 import { oneOf } from './gate-kind.ts';
 
 export type RefusalSpec = z.output<typeof RefusalGate>;
-const RefusalGate = z.object({
+export const RefusalGate = z.object({
   container: containerName('container').describe('The container whose log is read.'),
   phrases: z
     .array(z.string().min(1).max(256))

@@ -10,6 +10,7 @@
  */
 
 import type { Profile } from '../../crds/profile.ts';
+import { withoutHash } from '../../crds/source.ts';
 import {
   type Delivery,
   type DeliveryReason,
@@ -63,6 +64,8 @@ export type DeliveryInput = {
   readonly namespaceDelivery?: string | undefined;
   /** The harm of another workload of the same policy. */
   readonly sharedHarm?: Harm;
+  /** Set if a person wrote the policy. `listed` is null if that policy names no sources. */
+  readonly written?: { readonly listed: readonly string[] | null };
 };
 
 /** `unseen`: a Secret that the operator may not read. */
@@ -117,9 +120,10 @@ export function chooseDeliveries(input: DeliveryInput): Deliveries {
 function chooseWithAnnotations(input: DeliveryInput, banned: readonly string[] = []): Deliveries {
   const { shape, workload } = input;
   const programs = recognizePrograms(shape, input.profiles);
+  const listed = input.written?.listed;
+  const uses = shape.uses.filter(({ source }) => listed?.includes(withoutHash(source)) ?? true);
   const reloaded =
-    programs.find((it) => supportsReload(it) && shape.uses.some((use) => readsAsConfig(it, use))) ??
-    null;
+    programs.find((it) => supportsReload(it) && uses.some((use) => readsAsConfig(it, use))) ?? null;
 
   const parsed = readAnnotations(input, reloaded);
   const mistake = parsed instanceof Problem ? parsed.message : null;
@@ -136,7 +140,7 @@ function chooseWithAnnotations(input: DeliveryInput, banned: readonly string[] =
   const factsFor = ({ source }: SourceUse) =>
     banned.includes(source) ? { ...facts, asked: NOTHING_ASKED } : facts;
   const sources = withoutMixedWaits(
-    shape.uses.map((use) => ({ source: use.source, ...chooseForSource(use, factsFor(use)) })),
+    uses.map((use) => ({ source: use.source, ...chooseOrRestart(use, factsFor(use)) })),
   );
   const asksForAuto = ({ source }: SourceDelivery) => findAsked(source, asked) === 'Auto';
   const isAuto =
@@ -163,6 +167,22 @@ function describeIgnoredEntry({ asked, categories, namespaceDelivery = '' }: Fac
     if (delivery !== 'Live' && categories.get(source) === 'ignored')
       return `the annotation ${DELIVERY_ANNOTATION} is ignored for ${source}: the source is a credential, a lock, or belongs to a controller. Remove its entry from the annotation`;
   return null;
+}
+
+/**
+ * A written policy asks for waves. If its pods are safe to replace, a restart takes the place of
+ * Live, as for a renewed Secret. Only a source that is no config must be listed for that.
+ */
+function chooseOrRestart(use: SourceUse, facts: Facts): Choice {
+  const choice = chooseForSource(use, facts);
+  const { written, harm, categories } = facts;
+  if (written === undefined || harm !== null || choice.delivery !== 'Live') return choice;
+  const isPlainCertificate =
+    choice.reason === 'Certificate' && categories.get(use.source) === 'certificate';
+  const isWanted =
+    written.listed !== null || !(isPlainCertificate || choice.reason === 'NotConfig');
+  const mustStayLive = choice.reason === 'Annotated' || choice.reason === 'Unseen';
+  return isWanted && !mustStayLive ? { delivery: 'Restart', reason: 'Replaceable' } : choice;
 }
 
 function chooseForSource(use: SourceUse, facts: Facts): Choice {

@@ -25,7 +25,7 @@ export type DeliveryFields = {
  */
 export function toPolicyFields(
   deliveries: Deliveries,
-  { uses }: ConfigShape,
+  { uses }: Pick<ConfigShape, 'uses'>,
   hasPinnedPods = false,
 ): DeliveryFields {
   const usesWith = (...wanted: readonly Delivery[]) =>

@@ -140,6 +140,11 @@ export function isGenerated({ metadata }: Pick<ReloadPolicy, 'metadata'>): boole
   return metadata.labels?.[GENERATED_LABEL] === metadata.name;
 }
 
+/** Whether the operator has chosen the policy's handle. Nobody has then asked for a sidecar. */
+export function hasChosenHandle(policy: ReloadPolicy): boolean {
+  return isGenerated(policy) || policy.status?.memory?.chosen !== undefined;
+}
+
 /** Whether the operator made the policy for an owner that it knows only by its pods. */
 export function isForOtherOwner(policy: ReloadPolicy): boolean {
   const { workload } = policy.spec.targets;

@@ -33,8 +33,8 @@ import {
 import {
   alwaysReplacesPods,
   createBootstrapNamer,
+  hasChosenHandle,
   identify,
-  isGenerated,
   policiesSelecting,
   sidecarOf,
 } from './claim.ts';
@@ -120,7 +120,9 @@ export function injectEach(
     };
     const injection = injectFor(claim, injected);
     if (injection.kind !== 'injected') return injection;
-    injected = isGenerated(policy) ? withLiveVolumes(injection.pod, pod, policy) : injection.pod;
+    injected = hasChosenHandle(policy)
+      ? withLiveVolumes(injection.pod, pod, policy)
+      : injection.pod;
     return { ...injection, pod: restore(injected) };
   };
   return [injectNext(oldest), ...others.map(injectNext)];

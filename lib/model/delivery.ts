@@ -1,6 +1,6 @@
 /**
  * A delivery is the way in which an edit of a ConfigMap or Secret (a source) reaches the pods of a
- * workload whose policy the operator generates.
+ * workload whose policy is generated, or has no handle.
  * - `Watch`: the sidecar updates the files, and the app notices the change.
  * - `Reload`: the sidecar updates the files, and notifies the app.
  * - `Restart`: the pods are replaced in waves.
@@ -37,6 +37,8 @@ export const SIDECAR_OBSTACLES = {
   SidecarVolumeField: 'the volume has a field that the sidecar does not know',
   SidecarReadOnce:
     'the source is also read by subPath or as a variable, which the sidecar cannot update',
+  NoHandle:
+    'the policy has no handle, and none can be chosen: its workloads differ or have other owners, or a second policy selects them',
 } as const;
 
 /** Why a source has its delivery. "It" is the workload. */
@@ -57,7 +59,6 @@ export const DELIVERY_REASONS = {
     'its annotation asks for NextStart, and edits of other sources must not wait for the next pod',
   SecretAtStart:
     'its pods are not replaced for edits, and a pin would keep an old value when a container restarts',
-  NoHandle: 'a restart could harm the workload, and the policy has no handle',
   NotConfig: 'the source is a credential, a lock, or belongs to a controller',
   Unseen: 'the operator may not read Secrets',
   Missing: 'the Secret does not exist',

@@ -4,7 +4,7 @@ import { isOnlyKill } from '../../crds/handles/ends-in-signal.ts';
 import { commandOf, confirmsEdits } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { withoutHash } from '../../crds/source.ts';
-import { isGenerated } from '../inject/claim.ts';
+import { hasChosenHandle } from '../inject/claim.ts';
 import { type ReloadSetup, sayHowToGetAuto } from '../model/delivery.ts';
 import { keyOfSource } from '../sources/source-cache.ts';
 
@@ -24,7 +24,7 @@ export function listProfiledSources(
 ): readonly string[] {
   const { handle, gates } = policy.spec;
   const wouldSeeRefusal = handle.http !== undefined || gates.refusal !== undefined;
-  if (!isGenerated(policy) || !wouldSeeRefusal) return [];
+  if (!hasChosenHandle(policy) || !wouldSeeRefusal) return [];
   const isReloaded = ({ delivery, reason }: ChosenDelivery) =>
     delivery === 'Reload' ||
     (delivery === 'Watch' && (reason === 'ProgramWatches' || reason === 'ReloaderContainer'));
@@ -50,7 +50,7 @@ export function canConfirm(policy: ReloadPolicy): boolean {
 export function describeSetup(policy: ReloadPolicy): ReloadSetup {
   const { restartOn, signal } = policy.spec.handle;
   return {
-    isGenerated: isGenerated(policy),
+    isGenerated: hasChosenHandle(policy),
     isAuto: restartOn?.auto === true,
     harm: policy.status?.memory?.harm,
     signal: signal?.signal,
@@ -60,7 +60,7 @@ export function describeSetup(policy: ReloadPolicy): ReloadSetup {
 /** For a policy that cannot confirm its reloads. */
 export function adviseConfirmation(policy: ReloadPolicy): string {
   // The operator would overwrite an edit of a generated policy.
-  const verify = `${isGenerated(policy) ? 'write a policy with' : 'set'} handle.verify`;
+  const verify = `${hasChosenHandle(policy) ? 'write a policy with' : 'set'} handle.verify`;
   const getAuto = sayHowToGetAuto(describeSetup(policy));
   return getAuto === null ? verify : `${verify}, or ${getAuto}`;
 }

@@ -20,6 +20,7 @@ import { type ReloadPolicy, ReloadPolicySpec } from '../../crds/reload-policy.ts
 import type { DeliveryFields } from '../delivery/delivery-fields.ts';
 import {
   alwaysReplacesPods,
+  hasChosenHandle,
   hasLeft,
   isForOtherOwner,
   isGenerated,
@@ -122,7 +123,10 @@ function isObsolete(
   handWritten: readonly ReloadPolicy[],
 ): boolean {
   // A hand-written policy that replaces pods takes over the pinned pods as they are.
-  const isTakenOver = handWritten.some((it) => mayReplacePods(it) && !takesNoPods(it));
+  // One without a handle takes over the sidecars, too.
+  const isTakenOver = handWritten.some(
+    (it) => (mayReplacePods(it) || hasChosenHandle(it)) && !takesNoPods(it),
+  );
   // The config of an earlier workload of this name must not reach the new one.
   const isForEarlierWorkload = workloadUidOf(policy) !== workload.uid;
   return isTakenOver || isForEarlierWorkload || hasLeft(policy);

@@ -14,7 +14,7 @@ import {
   VERDICT_NAMES_MAX,
 } from '../../crds/reload-policy-status.ts';
 import { APPROVED_BY_MAX, WAVES_MAX } from '../../crds/rollout.ts';
-import { parseSourceKey } from '../../crds/source.ts';
+import { parseSourceKey, SOURCES_MAX } from '../../crds/source.ts';
 import type { SourceDelivery } from '../model/delivery.ts';
 import { INITIAL_PROGRESS } from '../model/progress.ts';
 import { type PublicStatus, toPublicReason } from '../model/public-status.ts';
@@ -109,7 +109,7 @@ export function buildStatus(
     ...countReads(facts.pods, progress.candidate ?? progress.stable),
     observedSources: [...facts.observed],
     ...(deliveries.length > 0 && {
-      deliveries: deliveries.map(({ source, ...choice }) => ({
+      deliveries: deliveries.slice(0, SOURCES_MAX).map(({ source, ...choice }) => ({
         ...parseSourceKey(source),
         ...choice,
       })),

@@ -1,6 +1,7 @@
 /**
  * Parses ReloadPolicies for the cache, and refuses those that would take too much memory or CPU.
- * A policy inherits fields from its ReloadClass here. All other code sees only the effective spec.
+ * A policy gets the fields of its ReloadClass here, and a handle that the operator has chosen. All
+ * other code sees only the effective spec.
  */
 
 import { Gates } from '../../crds/gates/gates.ts';
@@ -20,6 +21,7 @@ import { describeIssues, pickFields } from '../text/json.ts';
 import { Problem } from '../text/problem.ts';
 import { GENERATED_LABEL } from '../workloads/pod-marks.ts';
 import { conditionsIn } from '../workloads/selector.ts';
+import { withChosenFields } from './chosen-fields.ts';
 import { readJoined } from './join-application.ts';
 
 /**
@@ -38,8 +40,10 @@ export type PolicyEntry =
       /** The spec before inheritance. Set only for a policy that names a class. */
       readonly own?: OwnSpec;
       readonly classMode?: ClassMode;
-      /** The stored spec has no `handle`. `policy` has the default, which nobody has asked for. */
+      /** The stored spec has no `handle`. `policy` has the default, or the operator's choice. */
       readonly hasNoHandle?: true;
+      /** The spec without that choice. Set only if `policy` has one. */
+      readonly unchosenSpec?: ReloadPolicySpec | undefined;
       readonly classFault?: string | undefined;
       /** Why `status.memory` cannot be read. `policy` then has only its valid fields. */
       readonly stateFault?: string | undefined;
@@ -115,9 +119,12 @@ export function readPolicy(
   const parsed = ReloadPolicy.safeParse({ ...raw, spec: admitted });
   if (!parsed.success) return { kind: 'unreadable', message: describeIssues(parsed.error) };
   const { policy, stateFault } = checkMemory(
-    stripPolicy(isSpecUnchanged ? { ...parsed.data, spec: before.policy.spec } : parsed.data),
+    stripPolicy({
+      ...parsed.data,
+      ...(isSpecUnchanged && { spec: before.unchosenSpec ?? before.policy.spec }),
+    }),
   );
-  if (isSpecUnchanged) return { ...before, policy, stateFault };
+  if (isSpecUnchanged) return withChoice({ ...before, policy, stateFault });
   const hasNoHandle = (admitted as Fields)['handle'] === undefined;
   const entry = {
     kind: 'policy',
@@ -126,9 +133,15 @@ export function readPolicy(
     ...verdict,
     ...(hasNoHandle && { hasNoHandle }),
   } as const;
-  if (policy.spec.className === undefined) return entry;
+  if (policy.spec.className === undefined) return withChoice(entry);
   const own = splitOwnSpec(policy.spec, admitted);
-  return { ...entry, own, ...withClass(policy, own, classOf) };
+  return withChoice({ ...entry, own, ...withClass(policy, own, classOf) });
+}
+
+function withChoice(entry: PolicyEntry & { readonly kind: 'policy' }) {
+  const { spec, status } = entry.policy;
+  const policy = withChosenFields(entry.policy, entry.hasNoHandle && status?.memory?.chosen);
+  return { ...entry, policy, unchosenSpec: policy.spec === spec ? undefined : spec };
 }
 
 function checkMemory(policy: ReloadPolicy): { policy: ReloadPolicy; stateFault?: string } {
@@ -161,7 +174,10 @@ export function inheritAgain(
 ): readonly ReloadPolicy[] {
   return entries.flatMap((entry) =>
     entry.kind === 'policy' && entry.own?.spec.className === className
-      ? Object.assign(entry, withClass(entry.policy, entry.own, classOf)).policy
+      ? Object.assign(
+          entry,
+          withChoice({ ...entry, ...withClass(entry.policy, entry.own, classOf) }),
+        ).policy
       : [],
   );
 }

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { MEMORY_VERSION, readMemory } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { alwaysReplacesPods, isGenerated } from '../../lib/inject/claim.ts';
+import { alwaysReplacesPods, hasChosenHandle, isGenerated } from '../../lib/inject/claim.ts';
 import { usersOf } from '../../lib/inject/identity.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
@@ -118,7 +118,7 @@ export async function record(
   const { changesAt } = publicStatus;
   // A change of counts alone is written at most every 10 s. The comparison is by value: the API
   // server reorders keys.
-  if (isDeepStrictEqual(urgentFields(before), urgentFields(status))) {
+  if (isDeepStrictEqual(urgentFields(observed.statusRead), urgentFields(status))) {
     if (isDeepStrictEqual(throttledFields(before), throttledFields(status)))
       return { policy, status, requeueAt: changesAt };
     const due = (context.cache.wroteAt(policy.metadata.uid) ?? 0) + COUNTS_INTERVAL_MS;
@@ -139,6 +139,7 @@ function buildMemory(
 ): StatusFacts['memory'] {
   const { policy, situation, contents } = observed;
   const files = maxFilesIn(contents);
+  const chosen = policy.status?.memory?.chosen;
   // A freeze must not cause a write for each policy that is at rest.
   const isHeldByClusterFreeze =
     context.freezes.get(context.namespace) != null &&
@@ -155,6 +156,7 @@ function buildMemory(
     remarks: [input.otherVerdict, input.unreadEntry].filter((it) => it != null),
     ...(isHeldByClusterFreeze && { frozenNamespace: context.namespace }),
     ...(situation.harm && { harm: situation.harm }),
+    ...(chosen && { chosen }),
     ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
     ...(whyAllLive(input) !== null && { readsLive: true }),
     holds: renewHolds(observed, heldTemplates, context.cache.unmoved.get(policy.metadata.uid)),
@@ -298,7 +300,7 @@ function collectStatusInput(observed: Observed, context: ActContext): StatusInpu
     startupSources: observed.startupSources,
     editedAt: reading.kind === 'present' ? latest([...reading.editedAt.values()]) : undefined,
     signal: policy.spec.handle.signal?.signal,
-    hasAskedForReloads: !isGenerated(policy) && !alwaysReplacesPods(policy),
+    hasAskedForReloads: !hasChosenHandle(policy) && !alwaysReplacesPods(policy),
     namespace: policy.metadata.namespace,
     pinCommand: `kubectl reload pin ${policy.metadata.name} -n ${policy.metadata.namespace}`,
     whyLeftOut: (pod) => whyLeftOut(pod, observed),

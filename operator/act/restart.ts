@@ -84,6 +84,7 @@ function offerSlots(
     ...(hidesRotations(situation.source) && {
       liveSecrets: policy.status?.memory?.uneditedSecrets,
     }),
+    ...(policy.status?.memory?.chosen && { needsSidecar: true }),
     freeSlots: slots,
     ...(mayRefuse && { refusingAt: situation.now }),
     ...(isAboutToChange(situation, progress) && { isEarly: true }),

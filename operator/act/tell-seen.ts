@@ -5,7 +5,7 @@
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { isGenerated } from '../../lib/inject/claim.ts';
+import { hasChosenHandle } from '../../lib/inject/claim.ts';
 import { digestSource, mergeSeen, type Seen } from '../../lib/protocol/protocol.ts';
 import { pathOfSource, type RevisionContent } from '../../lib/sources/content.ts';
 import type { Observed } from '../observe/observe.ts';
@@ -19,7 +19,7 @@ export async function tellSeen(
   { policy, live, contents, addresses, situation }: Observed,
   { link, cache }: Pick<ActContext, 'link' | 'cache'>,
 ): Promise<void> {
-  if (!isGenerated(policy) || addresses.size === 0) return;
+  if (!hasChosenHandle(policy) || addresses.size === 0) return;
   const { uid } = policy.metadata;
   if (live.kind === 'present') {
     const stable = contents.find(({ name }) => name === situation.progress?.stable);

@@ -53,12 +53,37 @@ test('a policy without a handle replaces pods that hold no state', async () => {
   assert.deepEqual(summarize(app).slice(0, 2), [6, 'Healthy']);
 });
 
+test('a StatefulSet without a handle gets one in its status, and loses it for Restart', async () => {
+  const app = createApp({ ...NO_HANDLE, kind: 'StatefulSet' });
+  await app.run(10);
+  assert.deepEqual(app.status()?.memory?.chosen, {
+    ...NAMED,
+    handle: { fileWatch: {}, restartOn: { variables: true } },
+  });
+  app.annotations[DELIVERY_ANNOTATION] = 'Restart';
+  await app.run(10);
+  assert.equal(app.status()?.memory?.chosen, undefined);
+  await app.edit(1, 300);
+  assert.deepEqual(summarize(app).slice(0, 2), [6, 'Healthy']);
+});
+
+test('Auto gives a policy without a handle one, and replaces no pod for that', async () => {
+  const app = createApp({ ...NO_HANDLE, kind: 'Deployment' });
+  await app.run(10);
+  app.annotations[DELIVERY_ANNOTATION] = 'Auto';
+  await app.run(600);
+  assert.match(JSON.stringify(app.status()?.memory?.chosen), /"auto":true/);
+  assert.deepEqual(summarize(app).slice(0, 2), [3, 'Healthy']);
+});
+
 for (const [options, what] of [
   [{ container: VARIABLES }, 'that waits for the next pod'],
+  [NO_HANDLE, 'that needs the sidecar'],
   [NO_HANDLE, 'that is Live'],
 ] as const)
   test(`a crashing pod of a StatefulSet goes only once its pin lacks an edit ${what}`, async () => {
     const app = createApp({ kind: 'StatefulSet', ...options });
+    if (what === 'that is Live') app.annotations[DELIVERY_ANNOTATION] = 'Live';
     await app.run(10);
     app.crashFirstPod();
     await app.run(600);

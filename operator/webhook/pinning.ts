@@ -44,7 +44,8 @@ export type Pinning =
   | { readonly kind: 'pinned'; readonly pod: PodManifest }
   /** The pinned pod would not start, or would lack files. */
   | { readonly kind: 'refused'; readonly message: string }
-  | { readonly kind: 'none'; readonly message: string };
+  /** `isOutdated`: the leader has a newer policy, so another review may do more. */
+  | { readonly kind: 'none'; readonly message: string; readonly isOutdated?: true };
 
 export type PinRequest = {
   readonly policy: ReloadPolicy;
@@ -90,6 +91,9 @@ export function createPinning(options: PinningOptions): (request: PinRequest) =>
       hasUneditedSecret(policy) ||
       chooseStart(policy, pod) !== 'stable';
     const answer = await options.askSlot(questionFor(request), needsLeader && !dryRun);
+    // With a pin and no sidecar, a pod that holds state would get no edit.
+    if (typeof answer === 'object' && answer?.needsSidecar && restartOn === undefined)
+      return { kind: 'none', message: 'its policy has only just got a handle', isOutdated: true };
     const grant = grantFrom(answer, request, options);
     if (grant instanceof Problem) return { kind: 'none', message: grant.message };
     if (grant === null)

@@ -9,7 +9,7 @@ import type { Injection } from '../../lib/inject/inject.ts';
 import { answerIn, aPod, aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
-import type { Pinning } from './pinning.ts';
+import { createPinning, type Pinning } from './pinning.ts';
 import { createWebhook } from './webhook.ts';
 
 const injected = { ...aPod, spec: { ...aPod.spec, shareProcessNamespace: true } };
@@ -239,7 +239,9 @@ function aWebhook(injection: Injection | (() => never), pinning?: Pinning) {
   return { answer, results, asked, logged };
 }
 
-for (const [template, leader, expected, why] of [
+const CHOSEN = { chosen: { handle: { fileWatch: {} } } };
+for (const [template, leader, expected, why, memory = {}] of [
+  ['web-new', 'away', 1, 'the operator has chosen the handle, so it can start live', CHOSEN],
   ['web-new', 'away', 0, 'its template is new, and no leader answers'],
   ['web-new', new Set<string>(), 1, 'a leader answers'],
   ['web-old', 'away', 1, 'the leader knew its template'],
@@ -249,7 +251,7 @@ for (const [template, leader, expected, why] of [
       sources: [{ configMap: { name: 'web' } }],
       handle: { fileWatch: {} },
     });
-    const policy = { ...written, status: { memory: { templates: ['web-old'] } } };
+    const policy = { ...written, status: { memory: { templates: ['web-old'], ...memory } } };
     const counts: number[] = [];
     const answer = createWebhook({
       inject: (_, policies) => (counts.push(policies.length), [{ kind: 'none', message: '' }]),
@@ -313,4 +315,35 @@ for (const [leader, expected] of [
     });
     const { patch } = answerIn((await answer(aReview())).body);
     assert.match(JSON.stringify(patch), new RegExp(`"secretName":"${expected}"`));
+  });
+
+for (const [tries, expected, when] of [
+  [2, 'injected', 'the watch shows that handle in time'],
+  [Infinity, 'none', 'the watch stays behind'],
+] as const)
+  test(`a first pod whose policy has just got a handle is not pinned if ${when}`, async () => {
+    const sources = [{ configMap: { name: 'web-config' } }];
+    let asked = 0;
+    const results: string[] = [];
+    const grant = { slot: 'a', revision: 'r1', sources: [], needsSidecar: true } as const;
+    const answer = createWebhook({
+      policiesFor: async () => [
+        aPolicy({ sources, handle: ++asked < tries ? { restart: {} } : { fileWatch: {} } }),
+      ],
+      inject: (_, [policy]) =>
+        policy?.spec.handle.fileWatch ? [{ kind: 'injected', policy: 'web', pod: injected }] : [],
+      pin: createPinning({ askSlot: async () => grant, newSlot: () => 'b' }),
+      onAnswer: (result) => void results.push(result),
+      log: { info() {}, warn() {}, error: assert.fail } as never,
+      now: () => asked * 1000,
+    });
+    const ownerReferences = [
+      { kind: 'StatefulSet', apiVersion: 'apps/v1', name: 'web', controller: true },
+    ];
+    const metadata = {
+      labels: { app: 'web', 'controller-revision-hash': 'web-1' },
+      ownerReferences,
+    };
+    await answer(aReview({ object: { ...aPod, metadata } }));
+    assert.deepEqual([results, asked], [[expected], Math.min(tries, 3)]);
   });

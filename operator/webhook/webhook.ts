@@ -6,10 +6,12 @@
  *   replacing pods in waves.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { findPodFault } from '../../lib/inject/check-pod.ts';
 import {
   alwaysReplacesPods,
+  hasChosenHandle,
   identify,
   isGenerated,
   isRecreatedByController,
@@ -97,6 +99,10 @@ export type ReviewResult =
  * network.
  */
 export const REVIEW_MS = { first: 2_800, repeated: 800 };
+
+/** A review starts again after this pause, if it has at least MIN_REVIEW_MS left. */
+const WATCH_LAG_MS = 100;
+const MIN_REVIEW_MS = 500;
 
 const LEFT_AS_IT_IS = 'fleet-reload leaves this pod as it is';
 
@@ -225,6 +231,10 @@ async function reviewPod(
       { policy: pinningPolicy, pod: withSidecars, dryRun: review.dryRun, ...timing },
       options,
     ));
+  if (pinning?.kind === 'none' && pinning.isOutdated && timing.timeLeftMs() > MIN_REVIEW_MS) {
+    await sleep(WATCH_LAG_MS);
+    return await reviewPod(review, timing, options);
+  }
 
   const pinResults =
     pinningPolicy && pinning ? [toResult(pinningPolicy.metadata.name, pinning, 'pin')] : [];
@@ -281,7 +291,7 @@ async function withoutLeaderless(
   { askFailing }: ReviewOptions,
 ): Promise<readonly ReloadPolicy[]> {
   const needsLeader = (policy: ReloadPolicy) =>
-    !alwaysReplacesPods(policy) && !isGenerated(policy) && chooseStart(policy, pod) === 'live';
+    !alwaysReplacesPods(policy) && !hasChosenHandle(policy) && chooseStart(policy, pod) === 'live';
   const selecting = policiesSelecting(identify(pod.metadata), policies);
   const affected = selecting.filter(needsLeader);
   const isAway = affected.length > 0 && (await askFailing?.()) === 'away';
@@ -300,7 +310,7 @@ async function withRotatedSecrets(
 ): Promise<PodManifest> {
   const injected = injections.flatMap((it) => (it.kind === 'injected' ? it.policy : []));
   const affected = policies.filter(
-    (it) => injected.includes(it.metadata.name) && !isGenerated(it) && hasUneditedSecret(it),
+    (it) => injected.includes(it.metadata.name) && !hasChosenHandle(it) && hasUneditedSecret(it),
   );
   const isAway = affected.length > 0 && (await askFailing?.()) === 'away';
   return isAway ? affected.reduce(withLiveBootstrap, pod) : pod;

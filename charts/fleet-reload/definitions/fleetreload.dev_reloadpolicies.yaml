@@ -266,7 +266,7 @@ spec:
                   minLength: 1
                   maxLength: 253
                 handle:
-                  description: How the app picks up a new revision. Specify exactly one of restart, signal, http, exec, fileWatch, model. If omitted, pods are replaced unless that could harm the workload, such as a StatefulSet.
+                  description: "How the app picks up a new revision. Specify exactly one of restart, signal, http, exec, fileWatch, model. If omitted, the operator chooses as it does for a generated policy: most pods are replaced, and those that hold state get the sidecar."
                   type: object
                   properties:
                     restart:
@@ -3319,7 +3319,7 @@ spec:
                         maxLength: 512
                   x-kubernetes-list-type: atomic
                 deliveries:
-                  description: How edits to each source reach the pods. Only set for generated policies.
+                  description: How edits to each source reach the pods. Only set if the operator chooses that.
                   type: array
                   maxItems: 64
                   items:

@@ -2,7 +2,7 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { parseSourceKey } from '../../../crds/source.ts';
-import { isGenerated, mayReplacePods, ownedBy } from '../../../lib/inject/claim.ts';
+import { hasChosenHandle, mayReplacePods, ownedBy } from '../../../lib/inject/claim.ts';
 import { HARMS, type Harm } from '../../../lib/model/delivery.ts';
 import type {
   Millis,
@@ -220,7 +220,7 @@ function judgeRestartOn(
   if (restartOn === undefined) return { isReplacing: false, isReplacingNext: false };
 
   const input = {
-    contents: isGenerated(policy) ? withCommonSources(contents) : contents,
+    contents: hasChosenHandle(policy) ? withCommonSources(contents) : contents,
     progress,
     selected: workloads.selected,
     auto: reconcileInput.planned.auto,
@@ -282,7 +282,7 @@ function judgePinMode(
 
 /** The policy reloads its pods by now, but this pod is pinned and has no sidecar. */
 function hasOldPin(policy: ReloadPolicy, pod: Pod): boolean {
-  return isGenerated(policy) && policy.spec.handle.restartOn !== undefined && isOnlyPinned(pod);
+  return hasChosenHandle(policy) && policy.spec.handle.restartOn !== undefined && isOnlyPinned(pod);
 }
 
 /** A pinned pod that only a person may replace must not keep edits from pods with a sidecar. */
@@ -300,7 +300,7 @@ function needsReplacedPins(
 
 /** The pod should reload, but has neither a sidecar nor a pin. So it reads the sources directly. */
 function readsLive(policy: ReloadPolicy, pod: Pod): boolean {
-  const shouldReload = isGenerated(policy) && policy.spec.handle.restart === undefined;
+  const shouldReload = hasChosenHandle(policy) && policy.spec.handle.restart === undefined;
   return shouldReload && !pod.managed && pod.slot === undefined;
 }
 
@@ -352,7 +352,7 @@ function buildPodInput(
     newestTemplateOf: (owner) => newest.get(owner)?.name,
     topologyOf: (pod) => topologyOf(pod, spreadKeys, context.nodes.get),
     harm,
-    isGenerated: isGenerated(policy),
+    isGenerated: hasChosenHandle(policy),
     madeLive,
     hasRevoked,
     // An unpinned pod that is made during a rollout would hold that rollout, as a sign that the

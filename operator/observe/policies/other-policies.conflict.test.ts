@@ -88,9 +88,13 @@ test('if two policies were created in the same second, the first by name gets th
 
 test('the sources of a policy that has left no longer count as reloaded', async () => {
   const reloaded = (other: ReloadPolicy) =>
-    reloadedIn(pods, 'shop', {
-      policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: other }] },
-    });
+    reloadedIn(
+      pods,
+      { namespace: 'shop', uid: 'asking' },
+      {
+        policies: { get: () => undefined, list: () => [{ kind: 'policy', policy: other }] },
+      },
+    );
   assert.deepEqual([...(await reloaded(mine))], ['ConfigMap/web']);
   const left = {
     ...mine,

@@ -81,11 +81,14 @@ export function sourcesOfYounger(
  */
 export async function reloadedIn(
   pods: readonly Pod[],
-  namespace: string,
+  { namespace, uid }: Pick<ReloadPolicy['metadata'], 'namespace' | 'uid'>,
   context: Policies,
 ): Promise<ReadonlySet<string>> {
+  // The watch may still show this policy with a handle that the operator chose earlier.
   const reloads = (other: ReloadPolicy) =>
-    !alwaysReplacesPods(other) && other.metadata.deletionTimestamp === undefined;
+    !alwaysReplacesPods(other) &&
+    other.metadata.uid !== uid &&
+    other.metadata.deletionTimestamp === undefined;
   return new Set(
     (await sourcesOfSelectingPolicies(pods, namespace, reloads, context)).map(keyOfSource),
   );

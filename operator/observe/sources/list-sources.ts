@@ -132,7 +132,7 @@ async function withDiscoveredSources(
     templates: newest,
     isDelivered,
   });
-  const reloadedByOthers = await reloadedIn(pods, namespace, context);
+  const reloadedByOthers = await reloadedIn(pods, policy.metadata, context);
 
   const inNewestTemplates = new Set(
     newest.flatMap(({ usages = {} }) => Object.keys(usages).map((it) => sourceFor(names, it))),

@@ -35,8 +35,8 @@ export type Listed = Awaited<ReturnType<typeof listWorkloadsAndSources>>;
 export type LiveContent = Awaited<ReturnType<typeof readLiveContent>>;
 
 /** The returned `policy` names its sources, also if they were discovered. */
-export async function listWorkloadsAndSources(ownPolicy: ReloadPolicy, context: ObserveContext) {
-  const seen = await observeWorkloads(ownPolicy, context);
+export async function listWorkloadsAndSources(cached: ReloadPolicy, context: ObserveContext) {
+  const { policy: ownPolicy, ...seen } = await observeWorkloads(cached, context);
   const followed = followNames(ownPolicy, seen.templates);
   const pods = await withOwnDigests(ownPolicy.metadata.namespace, seen.selected, context);
   const withPods = new Set(pods.filter(({ phase }) => phase !== 'ended').map(templateOfPod));

@@ -17,17 +17,20 @@ import {
 } from '../../../lib/delivery/choose-deliveries.ts';
 import { type ConfigShape, EMPTY_SHAPE } from '../../../lib/delivery/config-shape.ts';
 import { canRunTwice } from '../../../lib/delivery/delivery-fields.ts';
+import { chooseWithoutHandle } from '../../../lib/delivery/policy-deliveries.ts';
 import { profilesOfClass, recognizePrograms } from '../../../lib/delivery/recognize-programs.ts';
-import { chooseWithoutHandle } from '../../../lib/delivery/written-deliveries.ts';
-import { alwaysReplacesPods, isGenerated } from '../../../lib/inject/claim.ts';
+import { alwaysReplacesPods, isGenerated, takesNoPods } from '../../../lib/inject/claim.ts';
 import type { Harm } from '../../../lib/model/delivery.ts';
 import { findBans } from '../../../lib/policy/binding-bans.ts';
+import { withChosenFields } from '../../../lib/policy/chosen-fields.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
+import { isInRollout } from '../../../lib/policy/protection.ts';
+import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import { sourceFor } from '../../../lib/sources/names.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import { isOtherOwner } from '../../../lib/workloads/pod-owner.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
-import { matchesNodeLabels } from '../../../lib/workloads/selector.ts';
+import { matchesNodeLabels, type Selectable, selects } from '../../../lib/workloads/selector.ts';
 import { type WorkloadId, workloadId } from '../../../lib/workloads/workload-id.ts';
 import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { findTooFastSources } from '../../plan/holds/index.ts';
@@ -50,8 +53,14 @@ type Subject = {
   readonly namespace: string;
   readonly owner: WorkloadId;
   readonly className: string;
-  /** The workload's generated policy, if it has one already. */
+  /** The workload's policy, if it has one already. */
   readonly policy: ReloadPolicy | undefined;
+};
+
+type Selection = {
+  readonly workloads: readonly Workload[];
+  readonly pods: readonly Pod[];
+  readonly templates: readonly Selectable[];
 };
 
 /** Null for a policy that a person wrote: see {@link deliveriesWithoutHandle}. */
@@ -72,20 +81,24 @@ export async function deliveriesOfPolicy(
   );
 }
 
-/** Null if the policy has a handle, which says how edits arrive, or if restarts do no harm. */
+/**
+ * Chooses the deliveries and the handle of a written policy that has none. The returned policy has
+ * that handle. Any other policy has no deliveries here.
+ */
 export async function deliveriesWithoutHandle(
   policy: ReloadPolicy,
-  listWorkloads: () => readonly Workload[],
+  { workloads, pods, templates }: Selection,
   context: DeliveryContext & Pick<ObserveContext, 'policies'>,
-): Promise<ObservedDeliveries | null> {
-  const { namespace, name } = policy.metadata;
+) {
+  const { namespace, name, uid } = policy.metadata;
   const { className = '', mode } = policy.spec;
   const entry = context.policies.get(`${namespace}/${name}`);
-  const hasNoHandle = entry?.kind === 'policy' && entry.hasNoHandle;
-  if (!hasNoHandle || isGenerated(policy) || mode === 'Observe') return null;
+  if (entry?.kind !== 'policy' || !entry.hasNoHandle || isGenerated(policy))
+    return { policy: withChosenFields(policy, undefined), deliveries: null, isAlone: false };
 
+  const spec = entry.unchosenSpec ?? entry.policy.spec;
   const inputs: DeliveryInput[] = [];
-  for (const workload of listWorkloads()) {
+  for (const workload of mode === 'Observe' ? [] : workloads) {
     const { owner } = workload;
     const found = context.shapeOf(namespace, owner) ?? EMPTY_SHAPE;
     // Another owner's shape comes from its pods, so it may name our copies in place of sources.
@@ -93,8 +106,26 @@ export async function deliveriesWithoutHandle(
     const subject = { namespace, owner, className, policy };
     inputs.push({ ...(await collectInput(subject, workload, shape, context)), tooFast: [] });
   }
-  const deliveries = chooseWithoutHandle(inputs);
-  return deliveries && { ...deliveries, canRunTwice: false };
+  // A generated policy gives way to this one.
+  const isAlone = !policiesIn(context.policies.list(namespace))
+    .filter((it) => it.metadata.uid !== uid && !isGenerated(it) && !takesNoPods(it))
+    .some((other) =>
+      (templates[0] ? templates : pods).some((it) => selects(other.spec.targets, it)),
+    );
+  const stored = policy.status?.memory?.chosen;
+  const mayAddSidecar =
+    (isAlone || stored !== undefined) && !workloads.some(({ owner }) => isOtherOwner(owner));
+  const hasPinnedPods = pods.some(isOnlyPinned);
+  const deliveries = chooseWithoutHandle(spec, inputs, { mayAddSidecar, hasPinnedPods });
+  // Sidecars may have the candidate's files, so they stay under control until the rollout has
+  // ended. And a workload that is created again needs the handle for its first pod.
+  const kept = isInRollout(policy) || inputs.length === 0 ? stored : undefined;
+  const fields = deliveries?.fields.handle ? deliveries.fields : kept;
+  return {
+    policy: withChosenFields({ ...policy, spec }, fields),
+    deliveries: deliveries && { ...deliveries, canRunTwice: false },
+    isAlone,
+  };
 }
 
 /** Why we may not replace the workload's pods to add or remove a sidecar, or null. */

@@ -51,10 +51,11 @@ export type Workloads = {
   readonly succession: Succession;
 };
 
+/** The returned `policy` has the handle that suits the workloads, if its author wrote none. */
 export async function observeWorkloads(
   policy: ReloadPolicy,
   context: ObserveContext,
-): Promise<Workloads> {
+): Promise<Workloads & { readonly policy: ReloadPolicy }> {
   const { namespace } = policy.metadata;
   const generated = await deliveriesOfPolicy(policy, context);
   const findWorkload = (owner: WorkloadId) => context.workloadOf(namespace, owner);
@@ -95,14 +96,18 @@ export async function observeWorkloads(
     isLeftOut: (pod) => whyWithoutSidecar(policy, pod) !== null,
     now: context.now(),
   });
-  const listWorkloads = () => owners.flatMap(({ name }) => workloadOf(name) ?? []);
-  const deliveries = generated ?? (await deliveriesWithoutHandle(policy, listWorkloads, context));
+  const workloads = owners.flatMap(({ name }) => workloadOf(name) ?? []);
+  const selection = { workloads, pods: present.pods, templates };
+  const written = await deliveriesWithoutHandle(policy, selection, context);
+  const deliveries = generated ?? written.deliveries;
   const isChanging = owners.some(({ name }) => workloadOf(name)?.isChanging === true);
   const specs = digestSpecs(owners);
-  // A generated policy that now replaces pods may still have pods with the sidecar of an earlier
-  // delivery. See `asUnpinnedPods`.
-  const hasIdleSidecars = generated !== null && alwaysReplacesPods(policy);
+  // A policy that now replaces pods may still have pods with the sidecar of an earlier delivery.
+  // See `asUnpinnedPods`.
+  const hasIdleSidecars =
+    (generated !== null || written.isAlone) && alwaysReplacesPods(written.policy);
   return {
+    policy: written.policy,
     selected: hasIdleSidecars ? asUnpinnedPods(present.pods, templates) : present.pods,
     otherWorkloads: [...found.workloads.keys()],
     workloadOf,

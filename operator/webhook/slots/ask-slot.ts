@@ -54,12 +54,15 @@ export const ANSWER_MS = 250;
  * The revision that the pod starts with. The slot id stands for the pod until a reconcile has seen
  * it. Null if the policy has no stable revision yet.
  */
-export type SlotAnswer = Omit<PinOptions, 'sidecar'> | null;
+export type SlotAnswer =
+  | (Omit<PinOptions, 'sidecar'> & { readonly needsSidecar?: true | undefined })
+  | null;
 
 export const SlotAnswer = z
   .object({
     slot: z.uuid(),
     revision: z.string(),
+    needsSidecar: z.literal(true).optional(),
     sources: z.array(
       z.object({
         kind: z.enum(['ConfigMap', 'Secret']),

@@ -133,6 +133,7 @@ export function createGrants({ now, requestReconcile, newSlot }: GrantsOptions) 
     return {
       ...content,
       slot,
+      ...(offer.needsSidecar && { needsSidecar: true }),
       ...(names && { names }),
       ...(revoked && { revoked }),
       ...(liveSecrets && { liveSecrets }),

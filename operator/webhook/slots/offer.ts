@@ -14,6 +14,8 @@ export type Offer = {
   readonly revoked?: readonly RevokedSecret[];
   /** The Secrets that new pods read live, because we cannot read the sources. */
   readonly liveSecrets?: readonly string[] | undefined;
+  /** The operator has chosen a handle that reloads. The webhook may not have seen it yet. */
+  readonly needsSidecar?: true;
   /** The number of further pods that may start on the candidate. */
   readonly freeSlots: number;
   /**

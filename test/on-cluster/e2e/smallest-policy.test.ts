@@ -1,5 +1,6 @@
 /**
- * A policy with `targets` alone, while the policy is renamed or a machine renews a Secret.
+ * A policy with `targets` alone, while the policy is renamed, a machine renews a Secret, or its
+ * pods hold state.
  *
  * The test app responds with the config version that it read from a volume, a subPath mount and a
  * variable, such as `1 1 1`. It exits on the version `bad`.
@@ -7,6 +8,14 @@
 
 import assert from 'node:assert/strict';
 import { kubectl } from '../../support/kubectl.ts';
+import {
+  API,
+  configOf,
+  createShop,
+  QUICK,
+  servingTemplate,
+  workloadOf,
+} from '../../support/shop.ts';
 import { createStartingWorkload } from '../../support/starting-workload.ts';
 import { story } from '../../support/story.ts';
 import { until } from '../../support/until.ts';
@@ -105,3 +114,26 @@ story(
     );
   },
 );
+
+story("a StatefulSet's first pods get an edit in waves, and stay", async (stage) => {
+  const shop = await createShop(stage, { waves: [{ upTo: 1, bake: '1h' }, { upTo: '100%' }] });
+  const spec = {
+    targets: { workload: { kind: 'StatefulSet', name: 'web' } },
+    className: stage.namespace,
+  };
+  await shop.protect('=manual');
+  await shop.apply({ apiVersion: API, kind: 'ReloadPolicy', metadata: { name: 'web' }, spec });
+  await shop.wait('a status', () => shop.status('web').phase !== undefined);
+  const more = { template: servingTemplate('blue') };
+  await shop.apply(configOf('web', '1'), workloadOf('web', { kind: 'StatefulSet', more }));
+  await shop.answers('blue 1', 'blue 1');
+  for (const pod of shop.pods()) assert.match(JSON.stringify(pod), /"name":"fleet-reload"/);
+
+  await shop.apply(configOf('web', '2'));
+  await shop.wait('the canary bakes', () => shop.status('web').bakeStartTime !== undefined);
+  await shop.answers('blue 1', 'blue 2');
+  await shop.setClass(QUICK);
+  await shop.answers('blue 2', 'blue 2');
+  assert.equal(shop.seen.size, 2);
+  assert.equal(await shop.run('get', 'rp/web', '-o', 'jsonpath={.spec.handle}'), '');
+});
