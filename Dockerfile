@@ -1,4 +1,5 @@
-# The images of the operator and the sidecar. `kubectl reload install` and `make images` build them, or:
+# The images of the operator and the sidecar, for those who must build them with a container engine.
+# `kubectl reload install` and `make images` need no engine, and do not use this file.
 #
 #     docker build --target operator --tag fleet-reload-operator .
 #     docker build --target sidecar --tag fleet-reload-sidecar .

@@ -17,10 +17,11 @@ install: ## Build the images, and install the chart in the current context (REGI
 	@hack/make/install.sh
 
 cli: ## Build the kubectl plugin, dist/kubectl-reload
+	@hack/make/npm.sh node hack/images/parts.ts
 	@hack/make/npm.sh node hack/release/packages.ts
 
 images: ## Build the images into dist/images/whole, or push them (REGISTRY=…)
-	@hack/make/engine.sh >/dev/null
+	@hack/make/npm.sh node hack/images/parts.ts
 	@hack/make/npm.sh node hack/install/images.ts
 
 ##@ Test

@@ -19,7 +19,7 @@ sidecar:
     tag: dev
     # The image digest (sha256:…). Takes precedence over the tag.
     digest: ""
-  # Image pull Secrets that a pod gets with the sidecar, such as [{name: regcred}]. Create them in each protected namespace, and in the operator's for `helm test`.
+  # Image pull Secrets that a pod gets with the sidecar, such as [{name: regcred}]. Create them in each protected namespace, and in the operator's. `kubectl reload install --pull-secret` sets this value and the next.
   imagePullSecrets: []
 # Image pull Secrets for Fleet Reload's own pods, such as [{name: regcred}].
 imagePullSecrets: []

@@ -39,6 +39,7 @@ test("options that are not set have the operator's defaults", () => {
     name: 'by-hand',
     version: null,
     sidecarImage: null,
+    sidecarPullSecrets: [],
     lease: 'fleet-reload',
     webhook: 'by-hand',
     webhookReady: 0,

@@ -39,6 +39,7 @@ export type Operator = {
   readonly name: string;
   readonly version: string | null;
   readonly sidecarImage: string | null;
+  readonly sidecarPullSecrets: readonly string[];
   /** The names of the leader's Lease and of the MutatingWebhookConfiguration. */
   readonly lease: string;
   readonly webhook: string;
@@ -138,8 +139,7 @@ export function parseOperator(
     namespace: metadata.namespace,
     name: metadata.name,
     version: metadata.labels?.['app.kubernetes.io/version'] ?? null,
-    sidecarImage:
-      readFlag(webhook && findContainer(webhook.spec, 'webhook'), 'sidecar-image') ?? null,
+    ...parseSidecarFlags(webhook && findContainer(webhook.spec, 'webhook')),
     lease: readFlag(container, 'lease') ?? 'fleet-reload',
     webhook: readFlag(container, 'webhook-configuration') || metadata.name,
     webhookReady: webhook?.status?.readyReplicas ?? 0,
@@ -149,6 +149,13 @@ export function parseOperator(
     usesSecrets: readFlag(container, 'secrets') !== 'false',
     ready: status?.readyReplicas ?? 0,
     replicas: spec.replicas ?? 1,
+  };
+}
+
+function parseSidecarFlags(webhook: Container | undefined) {
+  return {
+    sidecarImage: readFlag(webhook, 'sidecar-image') ?? null,
+    sidecarPullSecrets: readFlag(webhook, 'sidecar-pull-secrets')?.split(',') ?? [],
   };
 }
 

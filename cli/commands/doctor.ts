@@ -36,6 +36,7 @@ import { checkLeftBehind } from '../doctor/left-behind.ts';
 import { checkNetworkPolicies } from '../doctor/network-policies.ts';
 import { checkPod } from '../doctor/pod.ts';
 import { checkProtection } from '../doctor/protection.ts';
+import { checkPullSecrets } from '../doctor/pull-secrets.ts';
 import { describeError, done } from '../terminal/outcome.ts';
 import { clusterCommand } from './command.ts';
 
@@ -65,6 +66,7 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
       checkInstallation(cluster, system),
       policies.then((it) => checkKubelets(cluster.kube, it)),
       checkLeftBehind(cluster),
+      checkPullSecrets(cluster, system),
       ...(pod
         ? [checkNamedPod(cluster, pod)]
         : [

@@ -26,6 +26,7 @@ import { describeLeftBehind } from '../doctor/left-behind.ts';
 import { previewProtection } from '../doctor/preview-protection.ts';
 import { needsLabel, readProtection } from '../doctor/protection.ts';
 import type { ProtectionRow } from '../doctor/protection-row.ts';
+import { describeMissingPullSecrets } from '../doctor/pull-secrets.ts';
 import {
   type FileOptions,
   fileOption,
@@ -165,7 +166,8 @@ export const status = filesOrClusterCommand<ListOptions & FileOptions>(
       const hiddenColumns = everywhere ? [] : ['NAMESPACE'];
       const shown = showProtection(rows, { output, ifEmpty, hiddenColumns });
       const leftBehind = await describeLeftBehind(cluster, everywhere);
-      return { ...shown, stderr: [...shown.stderr, ...leftBehind] };
+      const pullSecrets = await describeMissingPullSecrets(cluster, everywhere);
+      return { ...shown, stderr: [...shown.stderr, ...leftBehind, ...pullSecrets] };
     },
   ),
 );

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { Command } from 'commander';
@@ -32,6 +33,21 @@ test('existing images need no engine and no registry, on any cluster', async (t)
     ),
     commands[0],
   );
+});
+
+test('--pull-secret names the Secret of both images', async (t) => {
+  const { commands } = await run(t, '--no-build --pull-secret login');
+  for (const key of ['imagePullSecrets', 'sidecar.imagePullSecrets'])
+    assert.ok(commands[0]?.includes(` --set-json=${key}=[{"name":"login"}] `), commands[0]);
+});
+
+test('values from a pipe reach each run of Helm', async (t) => {
+  const pipe = `${aMachine(t).machine.folder}/pipe`;
+  execFileSync('mkfifo', [pipe]);
+  spawn('sh', ['-c', 'echo "replicas: 3" >"$0"', pipe]);
+  const { commands, machine } = await run(t, `--no-build -f ${pipe}`);
+  assert.match(commands.join(), / --values=values-0 /);
+  assert.equal(readFileSync(`${machine.folder}/values-0`, 'utf8'), 'replicas: 3\n');
 });
 
 test('--context and --kubeconfig choose the cluster, and the plan names it', async (t) => {
@@ -97,8 +113,10 @@ test('--dry-run changes nothing, drops the hooks, and says that its images are i
 });
 
 test('--images-only prints the flags for the pushed images, and installs nothing', async (t) => {
-  const { outcome, commands } = await run(t, '--images-only --registry example.com');
-  assert.match(outcome.stdout, /^--operator-image=example.com.fleet-reload-operator:0123456789ab /);
+  const { outcome, commands } = await run(t, '--images-only --registry example.com', {
+    failing: /^(kubectl|helm)/,
+  });
+  assert.match(outcome.stdout, /^--operator-image=example.com.fleet-reload-operator:\w{12} /);
   assert.doesNotMatch(commands.join(), /helm|kubectl/);
 });
 
@@ -108,7 +126,7 @@ test('while Helm waits, each pod says once why it is not Ready', async (t) => {
   const items = [{ metadata: { name: 'fleet-reload-1' }, status }];
   const outputs = { 'get pods': JSON.stringify({ items }) };
   const { messages, outcome } = await run(t, '--no-build', { outputs, failing: /helm upgrade/ });
-  assert.deepEqual(messages.slice(2), ['  fleet-reload-1: ImagePullBackOff: not found']);
+  assert.deepEqual(messages.slice(3), ['  fleet-reload-1: ImagePullBackOff: not found']);
   assert.equal(outcome.exitCode, 1);
 });
 

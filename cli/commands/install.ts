@@ -3,9 +3,14 @@
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { InvalidArgumentError, Option } from 'commander';
+import { ARCHITECTURES } from '../install/assemble.ts';
 import { DEFAULT_NAMESPACE, renderManifests } from '../install/chart.ts';
-import { type ImageRef, parseImageRef } from '../install/images.ts';
-import { deliverImages, type InstallOptions, install as installChart } from '../install/install.ts';
+import { formatImageRef, type ImageRef, parseImageRef } from '../install/images.ts';
+import {
+  deliverOnlyImages,
+  type InstallOptions,
+  install as installChart,
+} from '../install/install.ts';
 import { type Machine, runOnThisMachine } from '../install/machine.ts';
 import { SetupError } from '../install/setup-error.ts';
 import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
@@ -13,9 +18,8 @@ import { offlineCommand, timeoutOption } from './command.ts';
 
 type Flags = InstallOptions & {
   readonly registry?: string;
-  readonly engine?: string;
   readonly insecure?: true;
-  readonly nodeImage?: string;
+  readonly arch?: string;
   readonly baseImage?: string;
   readonly imagesOnly?: true;
   readonly dryRun?: true;
@@ -53,18 +57,14 @@ export const install = offlineCommand<Flags>(
     usage: 'install',
     summary: 'Install or upgrade Fleet Reload',
     description:
-      'install or upgrade Fleet Reload with Helm, and wait until the next pod would be protected. By default it builds the images, and loads them into kind, k3d or minikube, or pushes them. An upgrade keeps your Helm values',
+      'install or upgrade Fleet Reload with Helm, and wait until the next pod would be protected. By default it builds the images without a container engine, and pushes them or loads them into kind, k3d or minikube. An upgrade keeps your Helm values',
     example: 'kubectl reload install --registry registry.example.com/team',
     options: [
       buildOption('--registry <name>', 'push the images here; needed for any other cluster'),
-      buildOption('--insecure', 'let Podman or Buildah push without TLS'),
-      buildOption('--engine <name>', 'build with this; by default the first that works').choices([
-        'docker',
-        'podman',
-        'buildah',
-      ]),
-      buildOption('--node-image <image>', 'take Node.js from this image; defaults to node:24-slim'),
-      buildOption('--base-image <image>', 'the base of our images; defaults to the same'),
+      nameOption('--pull-secret <name>', 'the Secret with which the nodes pull both images'),
+      buildOption('--insecure', 'accept a registry without TLS, or with an unknown certificate'),
+      buildOption('--base-image <image>', 'a mirror of the base, or another image with glibc'),
+      buildOption('--arch <name>', 'build for only one architecture').choices(ARCHITECTURES),
       buildOption('--images-only', 'deliver the images, print their names, and install nothing'),
       imageOption('--operator-image <image>', 'use this existing image, and build nothing'),
       imageOption('--sidecar-image <image>', 'the sidecar that goes with --operator-image'),
@@ -96,8 +96,7 @@ export async function runInstall(machine: Machine, flags: Flags): Promise<Outcom
   Object.assign(machine.env, {
     REGISTRY: flags.registry ?? '',
     INSECURE: flags.insecure ? '1' : '',
-    ENGINE: flags.engine ?? '',
-    NODE_IMAGE: flags.nodeImage ?? '',
+    ARCH: flags.arch ?? '',
     BASE_IMAGE: flags.baseImage ?? '',
     YES: flags.yes ? '1' : '',
     ...(flags.kubeconfig && { KUBECONFIG: flags.kubeconfig }),
@@ -105,8 +104,7 @@ export async function runInstall(machine: Machine, flags: Flags): Promise<Outcom
   try {
     if (flags.dryRun) return withImageNote(await renderManifests(machine, flags));
     if (flags.imagesOnly) {
-      const images = await deliverImages(machine, flags, 'This installs nothing.');
-      const [operator, sidecar] = images.map(({ repository, tag }) => `${repository}:${tag}`);
+      const [operator, sidecar] = (await deliverOnlyImages(machine, flags)).map(formatImageRef);
       return done(`--operator-image=${operator} --sidecar-image=${sidecar}\n`);
     }
     const build = flags.build && !flags.operatorImage && !flags.chart;

@@ -12,6 +12,8 @@ import { SetupError } from './setup-error.ts';
 /** A new leader may need 15 s to take over the Lease. */
 const TRIES = 20;
 const PAUSE_MS = 2_000;
+/** A missing right or an admission rule refuses the probe. That says nothing about the webhook. */
+const REFUSED = /\(Forbidden\)|denied the request|denied request|does not support dry run/;
 
 /** Waits until the API server reaches the webhook, and the webhook reaches the leader. */
 export async function awaitWebhook(machine: Machine, namespace: string): Promise<void> {
@@ -24,22 +26,25 @@ export async function awaitWebhook(machine: Machine, namespace: string): Promise
     `--filename=${file}`,
     `--output=go-template={{index .metadata.labels "${PROBE_LABEL}"}}`,
   ];
+  let lastError = '';
   for (let tries = 0; tries < TRIES; tries += 1) {
     try {
       if (machine.read('kubectl', ...probe) === PROBE_ANSWER)
         return machine.say(
           'Fleet Reload is ready. The next pod in a labelled namespace is protected.',
         );
+      lastError = '';
     } catch (error) {
       if (!(error instanceof SetupError)) throw error;
-      // An admission rule may reject the dry run. That says nothing about the webhook.
-      return machine.say(
-        `Fleet Reload is installed, but we could not check its webhook.\n${error.message}`,
-      );
+      if (REFUSED.test(error.message))
+        return machine.say(
+          `Fleet Reload is installed, but we could not check its webhook.\n${error.message}`,
+        );
+      lastError = `\n${error.message}`;
     }
     await machine.pause(PAUSE_MS);
   }
   throw new SetupError(
-    'The chart is installed, but new pods are not protected: the API server does not reach the webhook, or the webhook does not reach the leader. Run kubectl reload doctor, and check firewalls and NetworkPolicies.',
+    `The chart is installed, but new pods are not protected: the API server does not reach the webhook, or the webhook does not reach the leader. Run kubectl reload doctor, and check firewalls and NetworkPolicies.${lastError}`,
   );
 }

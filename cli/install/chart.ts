@@ -1,7 +1,9 @@
 /** Chooses the chart and its values, and renders it as plain manifests. */
 
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { V1Deployment, V1PodSpec } from '@kubernetes/client-node';
+import { load } from 'js-yaml';
 import { type ImageRef, imageValues } from './images.ts';
 import type { Machine } from './machine.ts';
 import { SetupError } from './setup-error.ts';
@@ -13,6 +15,8 @@ export type ChartOptions = {
   readonly chart?: string;
   readonly values?: readonly string[];
   readonly set?: readonly string[];
+  /** The pull Secret of both images. */
+  readonly pullSecret?: string;
   readonly operatorImage?: ImageRef;
   readonly sidecarImage?: ImageRef;
 };
@@ -23,10 +27,8 @@ const OUR_NAME = /^name: fleet-reload$/m;
 
 /** The arguments that `helm upgrade` and `helm template` share. */
 export async function chartArgs(machine: Machine, options: ChartOptions): Promise<string[]> {
-  const { namespace, values = [], set = [], operatorImage, sidecarImage } = options;
-  // Helm would find this only after the builds, which take minutes.
-  const missing = values.find((file) => file !== '-' && !file.includes('://') && !existsSync(file));
-  if (missing !== undefined) throw new SetupError(`There is no file of values ${missing}.`);
+  const { namespace, values = [], set = [], pullSecret, operatorImage, sidecarImage } = options;
+  const files = values.map((file, i) => keepValues(file, join(machine.folder, `values-${i}`)));
   const chart = options.chart ?? join(machine.root, 'charts/fleet-reload');
   if (options.chart === undefined && !existsSync(chart))
     throw new SetupError(
@@ -39,10 +41,42 @@ export async function chartArgs(machine: Machine, options: ChartOptions): Promis
     RELEASE,
     chart,
     `--namespace=${namespace}`,
-    ...values.map((file) => `--values=${file}`),
+    ...files.map((file) => `--values=${file}`),
+    ...(pullSecret === undefined ? [] : ['imagePullSecrets', 'sidecar.imagePullSecrets']).map(
+      (key) => `--set-json=${key}=${JSON.stringify([{ name: pullSecret }])}`,
+    ),
     ...set.map((value) => `--set=${value}`),
     ...(operatorImage && sidecarImage ? imageValues(operatorImage, sidecarImage) : []),
   ];
+}
+
+/** Helm runs more than once, but a pipe can be read only once. So its content goes into `copy`. */
+function keepValues(file: string, copy: string): string {
+  if (file.includes('://')) return file;
+  if (file !== '-' && !existsSync(file))
+    throw new SetupError(`There is no file of values ${file}.`);
+  const isStdin = file === '-' || file === '/dev/stdin';
+  if (!isStdin && !statSync(file).isFIFO()) return file;
+  writeFileSync(copy, readFileSync(isStdin ? 0 : file));
+  return copy;
+}
+
+/**
+ * Renders the chart for the cluster's version, and returns the pod spec of the webhook. Throws
+ * Helm's message if a value is wrong.
+ */
+export function renderWebhook(machine: Machine, args: readonly string[]): V1PodSpec {
+  const { gitVersion } = JSON.parse(machine.read('kubectl', 'get', '--raw=/version')) as {
+    gitVersion: string;
+  };
+  const flags = [`--kube-version=${gitVersion}`, '--show-only=templates/webhook.yaml'];
+  const document = machine
+    .read('helm', 'template', ...args, ...flags)
+    .split(/^---\n/m)
+    .find((it) => /^kind: Deployment$/m.test(it));
+  const spec = (load(document ?? '') as V1Deployment | undefined)?.spec?.template.spec;
+  if (spec === undefined) throw new SetupError('The chart has no Deployment of the webhook.');
+  return spec;
 }
 
 /** Renders the chart for kubectl, Argo CD or Flux. It asks no cluster. */

@@ -42,6 +42,13 @@ for (const { program, platform, url, checksums, member } of [
     member: 'darwin-arm64/helm',
   },
   {
+    program: 'crane',
+    platform: 'darwin',
+    url: 'https://github.com/google/go-containerregistry/releases/download/v0.22.1/go-containerregistry_Darwin_arm64.tar.gz',
+    checksums: 'checksums.txt',
+    member: 'crane',
+  },
+  {
     program: 'kind',
     platform: 'darwin',
     url: 'https://github.com/kubernetes-sigs/kind/releases/download/v0.31.0/kind-darwin-arm64',

@@ -17,6 +17,7 @@ const VERSIONS = {
   helm: '4.1.3',
   helm3: '3.19.0',
   kind: '0.31.0',
+  crane: '0.22.1',
 };
 
 /**
@@ -40,6 +41,10 @@ export const HASHES: Readonly<Record<string, string>> = {
   'kind-0.31.0-linux-arm64': '8e1014e87c34901cc422a1445866835d1e666f2a61301c27e722bdeab5a1f7e4',
   'kind-0.31.0-darwin-amd64': 'a8b3cf77b2ad77aec5bf710d1a2589d9117576132af812885cad41e9dede4d4e',
   'kind-0.31.0-darwin-arm64': '88bf554fe9da6311c9f8c2d082613c002911a476f6b5090e9420b35d84e70c5c',
+  'crane-0.22.1-linux-amd64': '0ab7a1d6932a213aed964ce97666c3077fe691c8606413674a8b3e0b9ec4cda0',
+  'crane-0.22.1-linux-arm64': '898c0cff975f898a33e8c4580bdafb0e7c02c7faa33374e946762f97c4ab7110',
+  'crane-0.22.1-darwin-amd64': '6fedd06a648c11335f0e8b9547e4783002c30e9336047fec292942cd518bb799',
+  'crane-0.22.1-darwin-arm64': '2231fc8df8806d20d680ff1225db44e095a55dd6ac1ae8eced4faf4b278b78fb',
 };
 
 type Release = {
@@ -83,7 +88,7 @@ export async function download(program: string, context: DownloadContext): Promi
 }
 
 function findRelease(program: string, os: string, arch: string): Release | null {
-  const isClient = ['kubectl', 'helm', 'kind'].includes(program);
+  const isClient = ['kubectl', 'helm', 'kind', 'crane'].includes(program);
   const isSupported = os === 'linux' || (os === 'darwin' && isClient);
   if (!isSupported || !['amd64', 'arm64'].includes(arch)) return null;
   if (program.startsWith('kube')) {
@@ -112,6 +117,13 @@ function findRelease(program: string, os: string, arch: string): Release | null 
     const version = VERSIONS.kind;
     const url = `https://github.com/kubernetes-sigs/kind/releases/download/v${version}/kind-${os}-${arch}`;
     return { version, url, checksumUrl: `${url}.sha256sum` };
+  }
+  if (program === 'crane') {
+    const version = VERSIONS.crane;
+    const base = `https://github.com/google/go-containerregistry/releases/download/v${version}`;
+    const system = `${os === 'linux' ? 'Linux' : 'Darwin'}_${arch === 'amd64' ? 'x86_64' : arch}`;
+    const url = `${base}/go-containerregistry_${system}.tar.gz`;
+    return { version, url, checksumUrl: `${base}/checksums.txt`, member: 'crane' };
   }
   return null;
 }

@@ -1,11 +1,13 @@
-/** Builds images with a container engine, and brings them to a cluster. */
+/** Brings our images to a registry or to a local cluster, and names them for Helm. */
 
-import { readFileSync, rmSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Machine, withAdvice } from './machine.ts';
-import { writeNpmSecrets } from './npm-secrets.ts';
-import { type Destination, type Target } from './target.ts';
-import { type Engine } from './tools.ts';
+import { digestOfImages, type Image, layOut, tar, writeFiles } from './archive.ts';
+import { assembleImages, type ImageName, readParts } from './assemble.ts';
+import { pullBase } from './base-image.ts';
+import { type Machine, pathOf, withAdvice } from './machine.ts';
+import type { Destination } from './target.ts';
+import { provideTool } from './tools.ts';
 
 export type ImageRef = {
   readonly repository: string;
@@ -13,59 +15,71 @@ export type ImageRef = {
   readonly digest?: string;
 };
 
-/** The Dockerfile and the build context of each image. */
-const SOURCES = {
-  operator: { file: 'Dockerfile', context: '.' },
-  sidecar: { file: 'Dockerfile', context: '.' },
-  demo: { file: 'hack/demo/Dockerfile', context: 'test/cluster/src' },
-};
-type ImageName = keyof typeof SOURCES;
-/** `tag` is the short ID of the image. */
-export type BuiltImage = { readonly name: ImageName; readonly tag: string };
+export type BuiltImages = Readonly<Record<ImageName, readonly Image[]>>;
 
 const LOAD_ARGS = {
   kind: ['load', 'image-archive', '--name'],
-  k3d: ['image', 'import', '--cluster'],
+  // In its default mode, k3d exits with 0 after a failed import.
+  k3d: ['image', 'import', '--mode=direct', '--cluster'],
   minikube: ['image', 'load', '--profile'],
 };
 
-/**
- * Builds an image, and pushes or loads it. The tag is the image's ID, so no node runs an older
- * build that it has cached.
- */
-export function deliverImage(
+export async function buildImages(
   machine: Machine,
-  engine: Engine,
-  name: ImageName,
-  { architecture, destination }: Pick<Target, 'architecture' | 'destination'>,
-): ImageRef {
-  return sendImage(machine, engine, buildImage(machine, engine, name, architecture), destination);
+  architectures: readonly string[],
+): Promise<BuiltImages> {
+  // A plugin without the parts stops before it downloads anything.
+  for (const architecture of architectures) readParts(machine, architecture);
+  await provideTool(machine, 'crane');
+  machine.say(`Building the images for ${architectures.join(' and ')}.`);
+  const bases = architectures.map((architecture) => pullBase(machine, architecture));
+  return await assembleImages(machine, bases);
 }
 
-/** Pushes or loads an image. */
+/** The tags come from the digests, so no node runs an older build that it has cached. */
+export async function sendImages(
+  machine: Machine,
+  built: BuiltImages,
+  destination: Destination,
+): Promise<readonly [operator: ImageRef, sidecar: ImageRef]> {
+  const send = async (name: ImageName) => {
+    const image = nameImage(name, digestOfImages(built[name]), destination);
+    const files = layOut(built[name], formatImageRef(image));
+    const isPushed = destination.kind === 'registry';
+    // crane reads several architectures only from a folder.
+    const path = join(machine.folder, isPushed ? name : `${name}.tar`);
+    if (isPushed) writeFiles(path, files);
+    else writeFileSync(path, await tar(files));
+    sendImage(machine, path, image, destination);
+    return image;
+  };
+  return [await send('operator'), await send('sidecar')];
+}
+
+export function nameImage(name: string, digest: string, destination: Destination): ImageRef {
+  const registry = destination.kind === 'registry' ? destination.name : 'localhost';
+  const tag = digest.replace('sha256:', '').slice(0, 12);
+  return { repository: `${registry}/fleet-reload-${name}`, tag };
+}
+
+/** `path` is an archive that has the image's name, or a folder for a push. */
 export function sendImage(
   machine: Machine,
-  engine: Engine,
-  { name, tag }: BuiltImage,
-  destination: Destination,
-): ImageRef {
-  const registry = destination.kind === 'registry' ? destination.name : 'localhost';
-  const repository = `${registry}/fleet-reload-${name}`;
-  const ref = `${repository}:${tag}`;
-  machine.say(`Sending the ${name} image to ${destination.name}`);
-  machine.runQuietly(engine, 'tag', localRef(name), ref);
-  if (destination.kind === 'registry') {
-    // Docker has no --tls-verify flag for a push: insecure registries are set in its daemon.
-    const skipsTls = machine.env['INSECURE'] === '1' && engine !== 'docker';
-    const advice = `Check the registry's name, and log in: ${engine} login ${registry.split('/')[0]}\nFor a registry without TLS, Podman and Buildah need --insecure (for make: INSECURE=1).`;
-    const flags = skipsTls ? ['--tls-verify=false'] : [];
-    withAdvice(advice, () => machine.runQuietly(engine, 'push', ...flags, ref));
-  } else {
-    const file = join(machine.folder, `${name}.tar`);
-    saveImage(machine, engine, ref, file);
-    machine.runQuietly(destination.kind, ...LOAD_ARGS[destination.kind], destination.name, file);
+  path: string,
+  image: ImageRef,
+  { kind, name }: Destination,
+): void {
+  const ref = formatImageRef(image);
+  if (kind !== 'registry') {
+    machine.say(`Loading ${ref}`);
+    return machine.runQuietly(kind, ...LOAD_ARGS[kind], name, path);
   }
-  return { repository, tag };
+  machine.say(`Pushing ${ref}`);
+  const advice = `Check the registry's name, and log in with docker login, or with:
+    ${pathOf('crane', machine.env)} auth login ${name.split('/')[0]} --username USER --password-stdin
+A registry without TLS needs --insecure (for make: INSECURE=1).`;
+  const flags = machine.env['INSECURE'] === '1' ? ['--insecure'] : [];
+  withAdvice(advice, () => machine.runQuietly('crane', 'push', ...flags, path, ref));
 }
 
 /**
@@ -79,48 +93,13 @@ export function imageValues(operator: ImageRef, sidecar: ImageRef): readonly str
   );
 }
 
+export function formatImageRef({ repository, tag }: ImageRef): string {
+  return `${repository}:${tag}`;
+}
+
 /** Parses a name such as `registry.example.com:5000/team/operator:1.2`, or one with `@sha256:…`. */
 export function parseImageRef(text: string): ImageRef | null {
   const [, repository, tag = '', digest = ''] =
     /^((?:[\w.-]+:\d+\/)?[\w./-]+)(?::([\w.-]+))?(?:@(sha256:[0-9a-f]{64}))?$/.exec(text) ?? [];
   return repository === undefined || tag + digest === '' ? null : { repository, tag, digest };
-}
-
-export function buildImage(
-  machine: Machine,
-  engine: Engine,
-  name: ImageName,
-  architecture: string,
-): BuiltImage {
-  machine.say(`Building the ${name} image with ${engine}. A first build can take minutes.`);
-  const idFile = join(machine.folder, `${name}.id`);
-  const bases = ['NODE_IMAGE', 'BASE_IMAGE'].filter((key) => machine.env[key]);
-  machine.runQuietly(
-    engine,
-    // Docker's provenance has the time of the build, so it would change the ID each time.
-    ...(engine === 'docker'
-      ? ['buildx', 'build', '--load', '--provenance=false']
-      : ['build', '--layers']),
-    `--platform=linux/${architecture}`,
-    `--target=${name}`,
-    `--tag=${localRef(name)}`,
-    `--iidfile=${idFile}`,
-    ...bases.map((key) => `--build-arg=${key}=${machine.env[key]}`),
-    ...(name === 'demo' ? [] : writeNpmSecrets(machine)),
-    `--file=${join(machine.root, SOURCES[name].file)}`,
-    join(machine.root, SOURCES[name].context),
-  );
-  return { name, tag: readFileSync(idFile, 'utf8').replace('sha256:', '').slice(0, 12) };
-}
-
-export function saveImage(machine: Machine, engine: Engine, ref: string, file: string): void {
-  rmSync(file, { force: true });
-  if (engine === 'buildah')
-    machine.runQuietly(engine, 'push', ref, `docker-archive:${file}:${ref}`);
-  else machine.runQuietly(engine, 'save', `--output=${file}`, ref);
-}
-
-/** The name in the chart's default values. */
-export function localRef(name: ImageName): string {
-  return `localhost/fleet-reload-${name}:dev`;
 }

@@ -1,18 +1,23 @@
 /** Installs or upgrades the chart in a cluster. By default it builds the images first. */
 
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { GROUP } from '../../crds/kind.ts';
 import { awaitWebhook } from './await-webhook.ts';
-import { type ChartOptions, chartArgs, RELEASE } from './chart.ts';
-import { deliverImage, type ImageRef, imageValues } from './images.ts';
-import { keepValuesWithoutImages } from './installed-values.ts';
-import { confirm, type Machine, withAdvice } from './machine.ts';
+import { type ChartOptions, chartArgs, RELEASE, renderWebhook } from './chart.ts';
+import { buildImages, type ImageRef, imageValues, sendImages } from './images.ts';
+import { writeInstalledValues } from './installed-values.ts';
+import { confirm, type Machine } from './machine.ts';
 import { createPodReporter } from './pod-progress.ts';
 import { SetupError } from './setup-error.ts';
-import { describeContext, describeTarget, selectContext, selectTarget } from './target.ts';
-import { findEngine, hasVersion, provideTool } from './tools.ts';
-import { trySidecarImage } from './try-sidecar-image.ts';
+import {
+  describeContext,
+  describeTarget,
+  registryOf,
+  selectContext,
+  selectTarget,
+  type Target,
+} from './target.ts';
+import { hasVersion, provideTool } from './tools.ts';
+import { tryImages } from './try-images.ts';
 
 export type InstallOptions = ChartOptions & {
   readonly context?: string;
@@ -27,22 +32,31 @@ const MANAGED_BY = 'app.kubernetes.io/managed-by';
 export async function install(machine: Machine, options: InstallOptions): Promise<void> {
   const { namespace } = options;
   const chart = await chartArgs(machine, options);
-  const question = `This installs or upgrades Fleet Reload in the namespace ${namespace}, with its CRDs, roles and webhook.`;
-  if (options.build)
-    chart.push(...imageValues(...(await deliverImages(machine, options, question))));
-  else {
-    await provideTool(machine, 'kubectl');
-    const context = describeContext(selectContext(machine, options.context));
-    await confirm(machine, `${context}\nImages:  existing ones, so nothing is built\n${question}`);
+  await provideTool(machine, 'kubectl');
+  const context = describeContext(selectContext(machine, options.context));
+  const target = options.build ? await selectTarget(machine) : null;
+  const isReleased = options.chart !== undefined;
+  const installed = writeInstalledValues(machine, namespace, { keepsImages: !isReleased });
+  // Helm checks the values here, before anything is pushed.
+  let webhook = renderWebhook(machine, [installed, ...chart]);
+  await confirm(
+    machine,
+    `${context}
+${target ? describeTarget(target) : 'Images:  existing ones, so nothing is built'}
+This installs or upgrades Fleet Reload in the namespace ${namespace}, with its CRDs, roles and webhook.`,
+  );
+  if (target) {
+    chart.push(...imageValues(...(await deliverImages(machine, target))));
+    webhook = renderWebhook(machine, [installed, ...chart]);
   }
+  const trial = { namespace, webhook, destination: target?.destination ?? null };
+  const isTried = (await tryImages(machine, trial)) === null;
   adoptCrds(machine, namespace);
   machine.say('Installing the chart, and waiting for its pods.');
   const args = [
     'upgrade',
     '--install',
-    ...(options.chart === undefined
-      ? ['--reset-then-reuse-values']
-      : keepValuesWithoutImages(machine, namespace)),
+    ...(isReleased ? ['--reset-values', installed] : ['--reset-then-reuse-values']),
     ...chart,
     '--create-namespace',
     // kubectl shares the ownership of the fields that it applied, so Helm 4 could not change the
@@ -61,27 +75,29 @@ If Helm has timed out, or another install is running, see:
     helm status ${RELEASE} -n ${namespace}
     kubectl describe pods -n ${namespace}`);
   }
-  // Images that we have built came by the same way as the operator's, which has started.
-  if (!options.build) await trySidecarImage(machine, namespace);
+  // An autoscaler may have added the first node by now.
+  const problem = isTried ? null : await tryImages(machine, trial);
+  if (problem !== null) machine.say(`We could not check the sidecar's image.\n${problem.message}`);
   await awaitWebhook(machine, namespace);
 }
 
-/** Builds the images, and pushes or loads them, if the user agrees. */
-export async function deliverImages(
+/** Builds the images, and pushes or loads them, if the user agrees. A push needs no cluster. */
+export async function deliverOnlyImages(
   machine: Machine,
   { context }: Pick<InstallOptions, 'context'>,
-  question: string,
-): Promise<readonly [operator: ImageRef, sidecar: ImageRef]> {
-  if (!existsSync(join(machine.root, 'Dockerfile')))
-    throw new SetupError('This copy of the plugin cannot build images. Use the npm package.');
-  const advice = 'To keep the installed images, or to use those of your values, add --no-build.';
-  const engine = withAdvice(advice, () => findEngine(machine));
-  await provideTool(machine, 'kubectl');
-  const target = await selectTarget(machine, context);
-  await confirm(machine, `${describeTarget(target)}\n${question}`);
-  const operator = deliverImage(machine, engine, 'operator', target);
-  const sidecar = deliverImage(machine, engine, 'sidecar', target);
-  return [operator, sidecar];
+): Promise<readonly ImageRef[]> {
+  const plan = [];
+  if (registryOf(machine) === null) {
+    await provideTool(machine, 'kubectl');
+    plan.push(describeContext(selectContext(machine, context)));
+  }
+  const target = await selectTarget(machine);
+  await confirm(machine, [...plan, describeTarget(target), 'This installs nothing.'].join('\n'));
+  return await deliverImages(machine, target);
+}
+
+async function deliverImages(machine: Machine, { architectures, destination }: Target) {
+  return await sendImages(machine, await buildImages(machine, architectures), destination);
 }
 
 /**

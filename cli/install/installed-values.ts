@@ -1,7 +1,4 @@
-/**
- * A released chart names its own images. The values of the last install must not override them. Nor
- * may we store the new names as values: a later `helm upgrade` would keep them for a newer chart.
- */
+/** The Helm values of the last install. */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,14 +8,23 @@ import type { Machine } from './machine.ts';
 type Values = { image?: Record<string, unknown> | null; sidecar?: Values | null };
 type Revision = { readonly revision: number; readonly status: string };
 
-/** Helm's arguments in place of `--reset-then-reuse-values`. The user's values must follow them. */
-export function keepValuesWithoutImages(machine: Machine, namespace: string): readonly string[] {
+/**
+ * Returns Helm's argument for these values. The user's values must follow it.
+ *
+ * A released chart names its own images, so it does not keep the installed ones. Nor may we store
+ * the new names as values: a later `helm upgrade` would keep them for a newer chart.
+ */
+export function writeInstalledValues(
+  machine: Machine,
+  namespace: string,
+  { keepsImages }: { readonly keepsImages: boolean },
+): string {
   const values = readValues(machine, namespace);
-  for (const image of [values.image, values.sidecar?.image])
+  for (const image of keepsImages ? [] : [values.image, values.sidecar?.image])
     for (const key of ['repository', 'tag', 'digest']) delete image?.[key];
   const file = join(machine.folder, 'installed.json');
   writeFileSync(file, JSON.stringify(values));
-  return ['--reset-values', `--values=${file}`];
+  return `--values=${file}`;
 }
 
 /** The values that Helm would reuse: those of the deployed revision, or else of the last one. */

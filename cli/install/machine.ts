@@ -18,7 +18,7 @@ export type Machine = {
   readonly architecture: string;
   /** Commands inherit changes of these variables. */
   readonly env: Record<string, string | undefined>;
-  /** The folder with the chart and the Dockerfile: a checkout, or the npm package's content. */
+  /** The folder with the chart and the images' parts: a checkout, or the npm package's content. */
   readonly root: string;
   /** A temporary folder. */
   readonly folder: string;
@@ -96,9 +96,10 @@ export async function runOnThisMachine<T>(
   }
 }
 
-/** The variables KUBECTL, HELM and KIND override the PATH. */
+/** The variables KUBECTL, HELM, KIND and CRANE override the PATH. */
 export function pathOf(program: string, env: Machine['env'] = process.env): string {
-  return { kubectl: env['KUBECTL'], helm: env['HELM'], kind: env['KIND'] }[program] || program;
+  const isTool = ['kubectl', 'helm', 'kind', 'crane'].includes(program);
+  return (isTool && env[program.toUpperCase()]) || program;
 }
 
 /** A Helm value, or the URL of a file of values, may contain a password. */

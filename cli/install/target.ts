@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { ARCHITECTURES } from './assemble.ts';
 import type { Machine } from './machine.ts';
 import { SetupError } from './setup-error.ts';
 import { provideTool } from './tools.ts';
@@ -15,8 +16,8 @@ export type Destination = {
 
 type Context = { readonly context: string; readonly server: string };
 
-export type Target = Context & {
-  readonly architecture: string;
+export type Target = {
+  readonly architectures: readonly string[];
   readonly destination: Destination;
 };
 
@@ -35,35 +36,38 @@ export function selectContext(machine: Machine, name?: string): Context {
   return { context, server: machine.read('kubectl', 'config', 'view', '--minify', output) };
 }
 
-/** Selects a context as {@link selectContext} does, and finds out how images reach its nodes. */
-export async function selectTarget(machine: Machine, name?: string): Promise<Target> {
-  const { context, server } = selectContext(machine, name);
-  const destination = registryOf(machine) ?? findLocalCluster(machine, context);
+/**
+ * Finds out how images reach the nodes of the selected context. A registry gets all architectures,
+ * because an autoscaler may add any node later.
+ */
+export async function selectTarget(machine: Machine): Promise<Target> {
+  const chosen = machine.env['ARCH'];
+  const registry = registryOf(machine);
+  if (registry) return { architectures: chosen ? [chosen] : ARCHITECTURES, destination: registry };
+  const context = machine.read('kubectl', 'config', 'current-context');
+  const destination = findLocalCluster(machine, context);
   const { kind } = destination;
   if (kind === 'kind') await provideTool(machine, kind);
-  else if (kind !== 'registry' && !machine.succeeds(kind, '--help'))
+  else if (!machine.succeeds(kind, '--help'))
     throw new SetupError(
       `The context ${context} needs ${kind} to load images. Put ${kind} on the PATH, or add --registry (for make: REGISTRY=…).`,
     );
-  const [architecture = machine.architecture, ...others] = readNodes(
-    machine,
-    'status.nodeInfo.architecture',
-  );
-  if (others.length > 0)
-    throw new SetupError(
-      `The nodes are ${architecture} and ${others.join(' and ')}, and this command builds for one architecture. Use \`make release\`: see docs/design/publishing.md.`,
-    );
-  return { context, server, architecture, destination };
+  // The nodes of a local cluster share one machine, which may be a virtual one.
+  const [architecture = machine.architecture] = readArchitectures(machine);
+  return { architectures: [chosen || architecture], destination };
+}
+
+export function readArchitectures(machine: Machine): readonly string[] {
+  return readNodes(machine, 'status.nodeInfo.architecture');
 }
 
 export function describeContext({ context, server }: Context): string {
   return `Context: ${context} (${server})`;
 }
 
-export function describeTarget(target: Target): string {
-  const { kind, name } = target.destination;
+export function describeTarget({ architectures, destination: { kind, name } }: Target): string {
   const way = kind === 'registry' ? 'pushed to' : `loaded into the ${kind} cluster`;
-  return `${describeContext(target)}\nImages:  built here, and ${way} ${name}`;
+  return `Images:  built here for ${architectures.join(' and ')}, and ${way} ${name}`;
 }
 
 export function registryOf({ env }: Machine): Destination | null {

@@ -3,25 +3,18 @@
  * cache.
  */
 
-import { join } from 'node:path';
 import { type Machine, pathOf } from './machine.ts';
-
-export type Engine = 'docker' | 'podman' | 'buildah';
 
 const VERSION_ARGS = {
   kubectl: ['version', '--client'],
   helm: ['version', '--short'],
   kind: ['version'],
+  crane: ['version'],
 };
 type Tool = keyof typeof VERSION_ARGS;
 
 /** The first version with --reset-then-reuse-values. */
 export const OLDEST_HELM = '3.14';
-
-/** If no engine works, the error has the script's advice. */
-export function findEngine(machine: Machine, ...purpose: readonly 'kind'[]): Engine {
-  return machine.read(join(machine.root, 'hack/make/engine.sh'), ...purpose) as Engine;
-}
 
 /** Later commands use the fetched tool. The user's own tool stays as it is. */
 export async function provideTool(machine: Machine, tool: Tool, oldest = '0.0'): Promise<void> {

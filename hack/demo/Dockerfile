@@ -1,5 +1,5 @@
 # The apps of `make demo` on kind or on your cluster: nginx, and the web server of BusyBox.
-# The build context is test/cluster/src. Any Debian works as the base, and this one is already pulled.
+# The build context is test/cluster/src. Any Debian works as the base.
 ARG NODE_IMAGE=node:24-slim
 
 FROM ${NODE_IMAGE} AS demo

@@ -10,8 +10,16 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
-import { archive, type Base, untar } from './archive.ts';
-import { imageFiles, imageOf, PROGRAMS } from './programs.ts';
+import {
+  addProgram,
+  type Base,
+  createLayer,
+  layOut,
+  TAR_LAYER,
+  tar,
+  untar,
+} from '../../cli/install/archive.ts';
+import { imageFiles, PROGRAMS, processOf } from './programs.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const base = await readBase(
@@ -30,14 +38,10 @@ async function writeImage(
   name: keyof typeof PROGRAMS,
   { image: { repository, tag } }: WithImage,
 ): Promise<void> {
-  const image = imageOf(
-    PROGRAMS[name],
-    await imageFiles(PROGRAMS[name], base.architecture),
-    `${repository}:${tag}`,
-    base,
-  );
+  const layer = await createLayer(await imageFiles(PROGRAMS[name], base.architecture));
+  const image = addProgram(base, layer, processOf(PROGRAMS[name]));
   const file = join(ROOT, 'dist/images', `${name}.tar`);
-  const bytes = await archive(image);
+  const bytes = await tar(layOut([image], `${repository}:${tag}`));
   if (existsSync(file) && readFileSync(file).equals(bytes)) return;
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(`${file}.${process.pid}`, bytes);
@@ -59,5 +63,7 @@ async function readBase(file: string): Promise<Base> {
   ];
   const { architecture, config, rootfs } = JSON.parse(read(manifest.Config).toString()) as Config;
   const layer = read(manifest.Layers[0]);
-  return { digest: rootfs.diff_ids[0], size: layer.length, architecture, env: config.Env };
+  const [digest] = rootfs.diff_ids;
+  const descriptor = { mediaType: TAR_LAYER, digest, size: layer.length };
+  return { architecture, env: config.Env, layers: [{ descriptor, diffId: digest }] };
 }

@@ -4,11 +4,26 @@
  */
 
 import { join } from 'node:path';
-import { type BuiltImage, buildImage, sendImage } from '../../cli/install/images.ts';
+import {
+  buildImages,
+  formatImageRef,
+  nameImage,
+  sendImage,
+  sendImages,
+} from '../../cli/install/images.ts';
 import { confirm, type Machine, pathOf, withAdvice } from '../../cli/install/machine.ts';
 import { SetupError } from '../../cli/install/setup-error.ts';
-import { describeTarget, registryOf, selectTarget, type Target } from '../../cli/install/target.ts';
-import { type Engine, findEngine, OLDEST_HELM, provideTool } from '../../cli/install/tools.ts';
+import {
+  type Destination,
+  describeContext,
+  describeTarget,
+  readArchitectures,
+  registryOf,
+  selectContext,
+  selectTarget,
+} from '../../cli/install/target.ts';
+import { OLDEST_HELM, provideTool } from '../../cli/install/tools.ts';
+import { buildWithEngine, type Engine, findEngine, saveImage } from './engine.ts';
 import { runScript } from './run-script.ts';
 
 const KIND_CLUSTER = 'fleet-reload-demo';
@@ -48,7 +63,7 @@ async function playOnKind(machine: Machine): Promise<void> {
   env['KIND_EXPERIMENTAL_PROVIDER'] = engine;
   const name = `--name=${KIND_CLUSTER}`;
   requireNoDemoCluster(machine);
-  const images = buildImages(machine, engine, machine.read(engine, ...ARCHITECTURE_ARGS[engine]));
+  const send = await buildAll(machine, engine, machine.read(engine, ...ARCHITECTURE_ARGS[engine]));
   // Check again, because the builds can take minutes.
   requireNoDemoCluster(machine);
   // Without --retain, kind deletes a node that fails to start, and its logs.
@@ -56,7 +71,7 @@ async function playOnKind(machine: Machine): Promise<void> {
   try {
     machine.say('Starting a kind cluster. The first start downloads its node image.');
     withAdvice(KIND_ADVICE, () => machine.runQuietly('kind', 'create', 'cluster', ...flags));
-    sendImages(machine, engine, images, await selectTarget(machine));
+    await send({ kind: 'kind', name: KIND_CLUSTER });
     machine.run('node', 'hack/demo/main.ts');
   } catch (error) {
     machine.say(`Saving the cluster's logs in ${LOGS}. KEEP=1 keeps the cluster, too.`);
@@ -81,13 +96,20 @@ function requireNoDemoCluster(machine: Machine): void {
 
 async function playOnCurrentContext(machine: Machine): Promise<void> {
   const engine = findEngine(machine);
-  const target = await selectTarget(machine);
+  const context = describeContext(selectContext(machine));
+  const [architecture = machine.architecture, ...others] = readArchitectures(machine);
+  if (others.length > 0)
+    throw new SetupError(
+      "The demo's apps are built for one architecture, and the nodes have more.",
+    );
+  const target = { ...(await selectTarget(machine)), architectures: [architecture] };
   requireUnusedNames(machine);
   await confirm(
     machine,
-    `${describeTarget(target)}\nThe demo installs the chart, and creates the namespaces ${NAMES.join(', ')}. It deletes them at the end.`,
+    `${context}\n${describeTarget(target)}\nThe demo installs the chart, and creates the namespaces ${NAMES.join(', ')}. It deletes them at the end.`,
   );
-  sendImages(machine, engine, buildImages(machine, engine, target.architecture), target);
+  const send = await buildAll(machine, engine, architecture);
+  await send(target.destination);
   // Check again, because the confirmation and the builds can take minutes.
   requireUnusedNames(machine);
   try {
@@ -104,23 +126,18 @@ function requireUnusedNames(machine: Machine): void {
     throw new SetupError(`The demo does not start, because it would change:\n${found}`);
 }
 
-function buildImages(
-  machine: Machine,
-  engine: Engine,
-  architecture: string,
-): readonly BuiltImage[] {
-  const names = ['operator', 'sidecar', 'demo'] as const;
-  return names.map((name) => buildImage(machine, engine, name, architecture));
-}
-
-function sendImages(
-  machine: Machine,
-  engine: Engine,
-  images: readonly BuiltImage[],
-  { destination }: Target,
-): void {
-  const refs = images.map((image) => [image.name, sendImage(machine, engine, image, destination)]);
-  machine.env['DEMO_IMAGES'] = JSON.stringify(Object.fromEntries(refs));
+/** Only the demo's apps need the engine. Returns a function that sends all three images. */
+async function buildAll(machine: Machine, engine: Engine, architecture: string) {
+  const ours = await buildImages(machine, [architecture]);
+  const id = buildWithEngine(machine, engine, 'demo', architecture);
+  return async (destination: Destination) => {
+    const [operator, sidecar] = await sendImages(machine, ours, destination);
+    const apps = nameImage('demo', id, destination);
+    const file = join(machine.folder, 'demo.tar');
+    saveImage(machine, engine, 'demo', formatImageRef(apps), file);
+    sendImage(machine, file, apps, destination);
+    machine.env['DEMO_IMAGES'] = JSON.stringify({ operator, sidecar, demo: apps });
+  };
 }
 
 function removeDemo(machine: Machine): void {

@@ -1,28 +1,28 @@
 /** `make images`: builds the images, and saves or pushes them. */
 
-import { mkdirSync } from 'node:fs';
-import { buildImage, deliverImage, localRef, saveImage } from '../../cli/install/images.ts';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { layOut, tar } from '../../cli/install/archive.ts';
+import { IMAGE_NAMES } from '../../cli/install/assemble.ts';
+import { buildImages, sendImages } from '../../cli/install/images.ts';
 import type { Machine } from '../../cli/install/machine.ts';
-import { registryOf } from '../../cli/install/target.ts';
-import { findEngine } from '../../cli/install/tools.ts';
+import { registryOf, selectTarget } from '../../cli/install/target.ts';
+import { localRef } from './engine.ts';
 import { runScript } from './run-script.ts';
 
-function makeImages(machine: Machine): void {
-  const destination = registryOf(machine);
-  const engine = findEngine(machine);
-  const architecture = machine.env['ARCH'] || machine.architecture;
-  const results = (['operator', 'sidecar'] as const).map((name) => {
-    if (destination) {
-      const image = deliverImage(machine, engine, name, { architecture, destination });
-      return `Pushed ${image.repository}:${image.tag}`;
-    }
-    const file = `dist/images/whole/${name}.tar`;
-    buildImage(machine, engine, name, architecture);
-    mkdirSync('dist/images/whole', { recursive: true });
-    saveImage(machine, engine, localRef(name), file);
-    return `Saved ${localRef(name)} in ${file}`;
-  });
-  machine.say(results.join('\n'));
+async function pushImages(machine: Machine): Promise<void> {
+  const { architectures, destination } = await selectTarget(machine);
+  await sendImages(machine, await buildImages(machine, architectures), destination);
 }
 
-await runScript(makeImages);
+/** An archive has one architecture, because `docker load` takes no more. */
+async function saveImages(machine: Machine): Promise<void> {
+  const images = await buildImages(machine, [machine.env['ARCH'] || machine.architecture]);
+  mkdirSync('dist/images/whole', { recursive: true });
+  for (const name of IMAGE_NAMES) {
+    const file = `dist/images/whole/${name}.tar`;
+    writeFileSync(file, await tar(layOut(images[name], localRef(name))));
+    machine.say(`Saved ${localRef(name)} in ${file}`);
+  }
+}
+
+await runScript((machine) => (registryOf(machine) ? pushImages(machine) : saveImages(machine)));

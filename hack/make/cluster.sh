@@ -70,8 +70,7 @@ kubeconfig() { echo "${XDG_STATE_HOME:-${HOME:-/root}/.local/state}/fleet-reload
 images() {
   progress 'the base image' "$ROOT/test/cluster/images.sh" --make node
   if [ -n "${DOCKERFILE:-}" ]; then
-    progress 'our images, from the Dockerfile' make -C "$ROOT" images REGISTRY=
-    cp "$ROOT"/dist/images/whole/*.tar "$ROOT/dist/images"
+    progress 'our images, from the Dockerfile' node "$ROOT/hack/install/engine.ts"
   else
     progress 'our images' node "$ROOT/hack/images/build.ts"
   fi

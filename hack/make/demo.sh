@@ -9,6 +9,7 @@ needs packages
 # with_engine [kind]: a missing engine is reported before anything is downloaded.
 with_engine() {
   hack/make/engine.sh "$@" >/dev/null
+  hack/make/npm.sh node hack/images/parts.ts
   exec hack/make/npm.sh node hack/install/demo.ts
 }
 

@@ -10,17 +10,6 @@ command -v apt-get >/dev/null || {
   echo 'The images are made of packages of Debian: run this on Debian.' >&2
   exit 2
 }
-for arch in aarch64 x86-64; do # each strips the other's Node
-  case $arch in "$(uname -m | tr _ -)") p=binutils ;; *) p=binutils-$arch-linux-gnu ;; esac
-  missing=$(
-    . "$ROOT/test/cluster/lib.sh"
-    lacking "${arch/-/_}-linux-gnu-strip=$p"
-  )
-  [ -z "$missing" ] || {
-    echo "Install first: apt-get install $missing" >&2
-    exit 2
-  }
-done
 progress 'the release' node hack/release/main.ts
 # shellcheck disable=SC2012 # the names are our own
 ls -l dist/release | awk 'NR > 1 && !/json$/ {printf "  %7.1f MB  %s\n", $5 / 1e6, $9}'

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { parseDocument, stringify } from 'yaml';
 import { readPage } from '../../cli/dashboard/server.ts';
-import { type Entry, tar } from '../images/archive.ts';
+import { type Entry, tar } from '../../cli/install/archive.ts';
 import { type Bundle, buildBundle, bundle, packagesOf } from '../images/programs.ts';
 
 type Archive = { readonly platform: string; readonly archive: string; readonly sha256: string };

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { parse } from 'yaml';
-import { untar } from '../images/archive.ts';
+import { untar } from '../../cli/install/archive.ts';
 import { packagedChart } from './packages.ts';
 import { fetchedComponent, notesOf, provenance, sbom } from './sbom.ts';
 

@@ -72,7 +72,7 @@ export function provenance(
   };
 }
 
-/** A package that hack/release/base.sh or hack/release/plugin.sh fetched. */
+/** A package that a release has fetched from Debian or npm. */
 export function fetchedComponent(
   name: string,
   version: string,

@@ -40,11 +40,12 @@ export type Sidecar = {
   kill(signal: NodeJS.Signals): Promise<void>;
 };
 
-/** `command` has the arguments with which `node` runs the sidecar. */
+/** `command` has the arguments with which `program` runs the sidecar. */
 export async function aPod(
   sources: readonly string[] = ['configmaps/web'],
   command: readonly string[] = [path.resolve(import.meta.dirname, '../main.ts')],
   parentFolder: string = os.tmpdir(),
+  program: string = process.execPath,
 ): Promise<Pod> {
   const root = fs.mkdtempSync(path.join(parentFolder, 'sidecar-pod-'));
   const ca = await testCa();
@@ -65,7 +66,7 @@ export async function aPod(
     appName,
     file,
     async start(env = {}) {
-      const child = spawn(process.execPath, [...command], {
+      const child = spawn(program, [...command], {
         stdio: ['pipe', 'pipe', 'pipe'],
         env: {
           PATH: process.env['PATH'],

@@ -7,6 +7,7 @@ export function anOperator(overrides: Partial<Operator> = {}): Operator {
     name: 'my-fleet-reload',
     version: '0.1.0',
     sidecarImage: 'sidecar:1',
+    sidecarPullSecrets: [],
     lease: 'my-fleet-reload',
     webhook: 'my-fleet-reload',
     namespaces: null,

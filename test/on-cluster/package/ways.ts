@@ -5,10 +5,13 @@ import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { untar } from '../../../hack/images/archive.ts';
+import { untar } from '../../../cli/install/archive.ts';
 import { onCluster } from '../../support/kubectl.ts';
 
-/** Puts the plugin into `folder/bin`, and returns the flags for `kubectl reload install`. */
+/**
+ * Puts the plugin into `folder/bin`. Returns the flags that name a release's chart, or none if the
+ * plugin builds the images.
+ */
 type Way = (folder: string) => Promise<readonly string[]>;
 
 const ROOT = join(import.meta.dirname, '../../..');
@@ -35,21 +38,12 @@ async function installPackage(folder: string, source: string): Promise<readonly 
     .readdirSync(installed, { recursive: true, encoding: 'utf8' })
     .filter((path) => !/^node_modules\/(node-linux-|\.bin)/.test(path));
   assert.deepEqual(
-    paths.filter((path) => /\.test\.|(^|\/)(test|testing|fixtures|golden)$/.test(path)),
+    paths.filter((path) => /\.test\.|(^|\/)(hack|test|testing|fixtures|golden)$/.test(path)),
     [],
   );
   const bytes = paths.reduce((sum, path) => sum + fs.statSync(join(installed, path)).size, 0);
   assert.ok(bytes < MAX_PACKAGE_BYTES, `the package has ${bytes} bytes`);
-
-  // The embedded cluster has no container engine. So this runs the Dockerfile's build step without
-  // one, and the install takes the cluster's images, which have the same sources.
-  const context = join(folder, 'context');
-  fs.cpSync(join(installed, 'dist/package'), context, { recursive: true });
-  for (const file of ['Dockerfile', 'package-lock.json', 'hack/make/engine.sh'])
-    assert.deepEqual(fs.readFileSync(join(context, file)), fs.readFileSync(join(ROOT, file)));
-  fs.symlinkSync(join(ROOT, 'node_modules'), join(context, 'node_modules'));
-  await run(context, process.execPath, 'hack/images/write-bundles.ts', 'out');
-  return ['operator', 'sidecar'].map((it) => `--${it}-image=localhost/fleet-reload-${it}:dev`);
+  return [];
 }
 
 /** Uses only the files that `make release` has written. */

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { aMachine } from './testing/a-machine.ts';
+import { aMachine } from '../../cli/install/testing/a-machine.ts';
 
 const STOPPED = '[ "$1" != info ]';
 

@@ -4,21 +4,31 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { archive, archiveOfAll, type Image, tar, untar } from './archive.ts';
+import { gunzipSync } from 'node:zlib';
+import {
+  addProgram,
+  createLayer,
+  digestOfImages,
+  type Image,
+  type Layer,
+  layOut,
+  tar,
+  untar,
+} from './archive.ts';
 
-const LAYER = Buffer.from('the base');
-const IMAGE: Image = {
-  ref: 'localhost/app:dev',
-  base: { digest: digestOf(LAYER), size: LAYER.length, architecture: 'amd64', env: ['PATH=/bin'] },
-  files: [{ path: 'app/app.cjs', bytes: Buffer.from('1;') }],
-  entrypoint: ['/usr/bin/node', '/app/app.cjs'],
-  env: ['A=1'],
-  user: '65532',
-  dir: '/app',
-};
+const BASE = await createLayer([{ path: 'lib/libc', bytes: Buffer.from('the base') }]);
+const aProgram = () => createLayer([{ path: 'app/lib/app.cjs', bytes: Buffer.from('1;') }]);
+const PROGRAM = await aProgram();
+const archive = (...images: readonly Image[]) => tar(layOut(images, 'localhost/app:dev'));
+
+function anImage(base: Layer = BASE, program = PROGRAM): Image {
+  const process = { entrypoint: ['/usr/bin/node'], env: ['A=1'], user: '65532', dir: '/app' };
+  const env = ['PATH=/bin', 'A=0'];
+  return addProgram({ architecture: 'amd64', env, layers: [base] }, program, process);
+}
 
 test('every blob has the digest and the size by which another one names it', async () => {
-  const files = await untar(await archive(IMAGE, LAYER));
+  const files = await untar(await archive(anImage()));
   const read = (digest: string) => {
     const bytes = files.get(`blobs/${digest.replace(':', '/')}`) ?? assert.fail(`no ${digest}`);
     assert.equal(digestOf(bytes), digest);
@@ -33,27 +43,28 @@ test('every blob has the digest and the size by which another one names it', asy
   );
   assert.deepEqual(
     config.rootfs.diff_ids,
-    manifest.layers.map(({ digest }) => digest),
+    manifest.layers.map(({ digest }) => digestOf(gunzipSync(read(digest)))),
   );
   assert.deepEqual(config.config.Env, ['PATH=/bin', 'A=1']);
+  const [forDocker] = parse<[{ Config: string; Layers: string[] }]>(files.get('manifest.json'));
+  assert.deepEqual(
+    [forDocker.Config, ...forDocker.Layers].map((path) => files.get(path)),
+    [manifest.config, ...manifest.layers].map(({ digest }) => read(digest)),
+  );
 });
 
 test('for a cluster that has the base, its layer is named and left out', async () => {
-  assert.ok((await archive(IMAGE, LAYER)).includes('the base'));
-  assert.ok(!(await archive(IMAGE)).includes('the base'));
-  assert.ok((await archive(IMAGE)).includes(IMAGE.base.digest));
+  const { descriptor, diffId } = BASE;
+  const slim = await archive(anImage({ descriptor, diffId }));
+  assert.ok((await archive(anImage())).includes(BASE.bytes));
+  assert.ok(!slim.includes(BASE.bytes));
+  assert.ok(slim.includes(descriptor.digest));
 });
 
 test('an image of two platforms names one for each, by the digest that a registry gives the whole', async () => {
-  const arm: Image = {
-    ...IMAGE,
-    base: { ...IMAGE.base, architecture: 'arm64', unzipped: `sha256:${'0'.repeat(64)}` },
-  };
-  const { bytes, digest } = await archiveOfAll([
-    [IMAGE, LAYER],
-    [arm, LAYER],
-  ]);
-  const files = await untar(bytes);
+  const images = [anImage(), { ...anImage(), architecture: 'arm64' }];
+  const digest = digestOfImages(images);
+  const files = await untar(await archive(...images));
   assert.equal(parse<{ manifests: [Blob] }>(files.get('index.json')).manifests[0].digest, digest);
   const read = (name: string) => files.get(`blobs/${name.replace(':', '/')}`);
   const { manifests } = parse<{ manifests: (Blob & { platform: object })[] }>(read(digest));
@@ -66,17 +77,18 @@ test('an image of two platforms names one for each, by the digest that a registr
   );
   const [, second] = manifests;
   const { config } = parse<{ config: Blob }>(read(second?.digest ?? ''));
-  const { rootfs } = parse<{ rootfs: { diff_ids: string[] } }>(read(config.digest));
-  assert.equal(rootfs.diff_ids[0], arm.base.unzipped);
+  assert.equal(parse<{ architecture: string }>(read(config.digest)).architecture, 'arm64');
 });
 
 test('the same code gives the same bytes, so nothing is imported twice', async (t) => {
-  const earlier = await archive(IMAGE);
+  const earlier = await archive(anImage());
   t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 60_000 });
-  assert.deepEqual(
-    earlier,
-    await archive({ ...IMAGE, files: [{ path: 'app/app.cjs', bytes: Buffer.from('1;') }] }),
-  );
+  assert.deepEqual(earlier, await archive(anImage(BASE, await aProgram())));
+});
+
+test('a layer lists its folders, which all may enter', () => {
+  const listing = execFileSync('tar', ['-tzvf', '-'], { input: PROGRAM.bytes }).toString();
+  assert.match(listing, /^drwxr-xr-x .* app\/?\ndrwxr-xr-x .* app\/lib\/?\n-rw-r--r-- /);
 });
 
 type Blob = { readonly digest: string; readonly size: number };
