@@ -16,12 +16,15 @@ export type KnownFailure = {
 
 /** Cells of `make suite NAME=apps`. */
 export const APPS: readonly KnownFailure[] = [
-  ...['valkey-1', 'valkey-memory-1', 'valkey-replicas-4', 'prometheus-1'].map((row) => ({
-    name: `${row}: green probes`,
-    breaks: ['false status'],
-    fault: 'The policy is Healthy while requests fail, because no log or counter shows the fault.',
-  })),
-];
+  'valkey-1',
+  'valkey-memory-1',
+  'valkey-replicas-4',
+  'prometheus-1',
+].map((row) => ({
+  name: `${row}: green probes`,
+  breaks: ['false status'],
+  fault: 'The policy is Healthy while requests fail, because no log or counter shows the fault.',
+}));
 
 /** Stories of `make suite NAME=twin`. */
 export const TWIN: readonly KnownFailure[] = [];

@@ -240,9 +240,12 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
   const forMount = isUpdatedByKubelet(use) ? chooseForMount(use, facts) : null;
   const byAuto = isAuto ? chooseForAuto(use, facts) : null;
   // A source cannot become Live under a sidecar, which would keep serving its old files.
-  if (forMount !== null)
-    return forMount.reason === 'KeepsChanging' ? (byAuto ?? forMount) : forMount;
-  if (byAuto !== null) return byAuto;
+  const inOrder = forMount?.reason === 'KeepsChanging' ? [byAuto, forMount] : [forMount, byAuto];
+  return inOrder.find((it) => it !== null) ?? chooseByHarm(use, facts);
+}
+
+/** The last rows of the table. */
+function chooseByHarm(use: SourceUse, { harm, reloaded }: Facts): Choice {
   if (harm === null) return { delivery: 'Restart', reason: 'Replaceable' };
 
   // A signal would need a shared process namespace, so only an annotation chooses one.

@@ -330,7 +330,8 @@ async function readStables(
   const revoked: SourceRef[] = [];
   let hold: LiveHold | null = null;
   const isPartial = objects.some(({ standIn }) => standIn !== undefined);
-  let matchesRecords = true;
+  // Only a partial revision is trusted by its records.
+  let matchesRecords = isPartial;
   for (const { source, name, version, standIn } of objects) {
     if (standIn !== undefined) {
       contents.push(standIn);
@@ -361,7 +362,7 @@ async function readStables(
   // The signature covers the missing Secrets, too.
   const isTrusted =
     hasOtherKey ||
-    (isPartial && matchesRecords) ||
+    matchesRecords ||
     origin.signature === signSources(origin, contents, digestKeys(namespace, 'signature'));
   if (!isTrusted) return null;
   return {

@@ -10,7 +10,12 @@ for (const [value, line, expected, form] of [
   ['hunter2\n', 'no login: pg://app:hunter2@db', 'no login: pg://app:***@db', 'as it is'],
   ['hunter2', 'bad key HUNTER2', 'bad key ***', 'in capitals'],
   [ODD, `dial ${encodeURIComponent(ODD)} failed`, 'dial *** failed', 'URL-encoded'],
-  [ODD, `dial ${new URLSearchParams({ p: ODD })} failed`, 'dial *** failed', 'in a form'],
+  [
+    ODD,
+    `dial ${new URLSearchParams({ p: ODD }).toString()} failed`,
+    'dial *** failed',
+    'in a form',
+  ],
   ['a&"b\\c', String.raw`got a\u0026\"b\\c here`, 'got *** here', 'in JSON'],
   ['hunter2', `Basic ${base64('hunter2')} no`, 'Basic *** no', 'in base64'],
   ['hunter2', `Basic ${base64('u:hunter2')} no`, 'Basic *** no', 'after a user in base64'],

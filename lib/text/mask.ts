@@ -73,7 +73,8 @@ function maskLine(wholeLine: string, pieces: readonly string[]): string {
       isHidden.fill(1, at, at + text.length);
 
   const shown = line.slice(0, SHOWN_LENGTH).split('');
-  const masked = shown.map((char, i) => (!isHidden[i] ? char : isHidden[i - 1] ? '' : '***'));
+  const maskAt = (i: number) => (isHidden[i - 1] ? '' : '***');
+  const masked = shown.map((char, i) => (isHidden[i] ? maskAt(i) : char));
   return masked.join('') + (wholeLine.length > SHOWN_LENGTH ? '…' : '');
 }
 

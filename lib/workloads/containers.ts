@@ -277,21 +277,28 @@ function containerTrouble(
   const ended = lastRun?.terminated;
   // Our sidecar must run as long as its pod, so its exit code 0 is a failure, too.
   const keepsEnding = isSidecar && restartCount >= SIDECAR_RESTARTS;
-  if (ended && (ended.exitCode !== 0 || keepsEnding)) {
-    const reason = [undefined, 'Error'].includes(ended.reason) ? '' : ` (${ended.reason})`;
-    const message = `container ${name} ended with exit code ${ended.exitCode}${reason}`;
-    return {
-      cause: 'ended',
-      message,
-      words: endsWithLog ? null : cleanMessage(ended.message),
-      ...(keepsEnding && { isSidecar: true }),
-    };
-  }
-  if (!waiting) return null;
-  const isStartingNormally = STARTING_REASONS.has(waiting.reason);
-  const isKubeletSlow = SLOW_CACHE_MESSAGE.test(waiting.message ?? '');
-  if (isStartingNormally || isKubeletSlow) return null;
+  if (ended && (ended.exitCode !== 0 || keepsEnding))
+    return { ...exitTrouble(name, ended, endsWithLog), ...(keepsEnding && { isSidecar: true }) };
+  if (!waiting || isStarting(waiting)) return null;
   return { ...startTrouble(name, waiting), ...(isSidecar && { isSidecar }) };
+}
+
+function exitTrouble(
+  name: string,
+  { exitCode, reason = 'Error', message }: NonNullable<ContainerState['terminated']>,
+  endsWithLog: boolean,
+): Trouble {
+  const why = reason === 'Error' ? '' : ` (${reason})`;
+  return {
+    cause: 'ended',
+    message: `container ${name} ended with exit code ${exitCode}${why}`,
+    words: endsWithLog ? null : cleanMessage(message),
+  };
+}
+
+/** The start is normal, or only the kubelet is slow. */
+function isStarting({ reason, message = '' }: NonNullable<ContainerState['waiting']>): boolean {
+  return STARTING_REASONS.has(reason) || SLOW_CACHE_MESSAGE.test(message);
 }
 
 /** The kubelet quotes the hook, and then the words of runc or crun. */

@@ -61,7 +61,7 @@ export function createLogLineFinder(contextOf: (namespace: string) => Context, o
 
   return {
     /** The result so far. The first call starts the search, and `onNews` reports its end. */
-    find(policy: ReloadPolicy, uid: Uid, wanted: WantedLine): LogLineState {
+    find: (policy: ReloadPolicy, uid: Uid, wanted: WantedLine): LogLineState => {
       const searches = searchesOf(policy, wanted.revision);
       const known = searches.byPod.get(uid);
       const isSame = known !== undefined && isSameSwap(known.wanted, wanted);

@@ -61,7 +61,7 @@ export function createSidecarReader(
     convert,
     runningOf: (pod: Pod): Revision | undefined => findRunning(addresses.get(pod.uid))?.revision,
     /** With Auto, most pods have reloaded since their creation, so their pins say little. */
-    runningOfRemoved(pod: Pod): Revision | undefined {
+    runningOfRemoved: (pod: Pod): Revision | undefined => {
       if (planned.auto === undefined) return undefined;
       const running = findRunning(addressesIn([pod], policy).get(pod.uid));
       return running && revisionOfDetached(running, progress);

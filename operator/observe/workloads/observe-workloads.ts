@@ -236,10 +236,7 @@ export function observeOwners(
     const templates = ownTemplates.toSorted((a, b) => b.number - a.number);
     const [newest] = templates;
     const isUnbounded = newest !== undefined && !isBounded(newest);
-    // A wave would wait in vain for such pods to report, and the release would never end.
-    const newPods = active.filter((pod) => templateOfPod(pod) === newest?.name);
-    const lacksSidecars = newPods.length > 0 && newPods.every(isLeftOut);
-    const pace = ownPace ?? (lacksSidecars ? 'LeftOut' : undefined);
+    const pace = ownPace ?? judgeNewPods(active, newest, isLeftOut);
     // These pods are about to go, so they cannot stand in for a missing one.
     const isLeaving = (pod: Pod) =>
       pod.isDetached ||
@@ -274,6 +271,16 @@ export function observeOwners(
       ...describeLosses(workload, pods),
     };
   });
+}
+
+/** A wave would wait in vain for pods without the sidecar, and the release would never end. */
+function judgeNewPods(
+  active: readonly Pod[],
+  newest: Template | undefined,
+  isLeftOut: (pod: Pod) => boolean,
+): 'LeftOut' | undefined {
+  const newPods = active.filter((pod) => templateOfPod(pod) === newest?.name);
+  return newPods.length > 0 && newPods.every(isLeftOut) ? 'LeftOut' : undefined;
 }
 
 /** Argo Rollouts may run two full sets. A pod of one cannot stand in for a pod of the other. */

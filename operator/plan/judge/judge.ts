@@ -49,10 +49,8 @@ export function judgeWave(view: ActiveView): WaveVerdict {
   if (havePodsFailed) return weighFailures(view, answers);
 
   // In a release, the wave also waits for pods of the new template that it does not have yet.
-  const lacksReleasePods = countUnreleased(view) > 0;
-  // Pods that cannot get the sidecar never join the wave.
-  const isLeftOut = areAllUnmanaged(pods) && view.owners.some((it) => it.ownPace === 'LeftOut');
-  const isWaveEmpty = answers.length === 0 && (!lacksReleasePods || isLeftOut);
+  const lacksReleasePods = awaitsReleasePods(view);
+  const isWaveEmpty = answers.length === 0 && !lacksReleasePods;
   if (isWaveEmpty) {
     if (lacksSilentPods(view)) return waitAndResetBake({ reason: 'AwaitingReports' });
     const reason = findObstacles(view, { outside: sayLostPods(view) }) ?? whyWaveIsEmpty(pods);
@@ -70,6 +68,12 @@ export function judgeWave(view: ActiveView): WaveVerdict {
   const isAnyAwaited = answers.some(({ answer }) => answer.kind === 'awaited');
   if (arePodsMissing || lacksReleasePods || isAnyAwaited) return waitForAnswers(view);
   return awaitControls(view) ?? awaitSilentCanaries(view) ?? judgeBake(view, gates);
+}
+
+/** Pods that cannot get the sidecar never join the wave. */
+function awaitsReleasePods(view: ActiveView): boolean {
+  const isLeftOut = view.owners.some(({ ownPace }) => ownPace === 'LeftOut');
+  return countUnreleased(view) > 0 && !(isLeftOut && areAllUnmanaged(view.pods));
 }
 
 function failureOfGates(view: ActiveView, failed: readonly GateVerdict[]): Failure {

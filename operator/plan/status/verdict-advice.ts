@@ -11,50 +11,58 @@ type Affected = { readonly pods: readonly TargetPod[]; readonly source: string |
 
 const RESTARTABLE_KINDS: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet'];
 
+type Advice = (affected: Affected, facts: Facts) => string;
+
+const readLog: Advice = ({ pods }, { input }) =>
+  `to see what the app has logged, run kubectl logs ${pods[0]?.name} -n ${input.namespace}`;
+
 /** Null if there is nothing to do, or if another message has the advice. */
+const ADVICE: Readonly<Record<VerdictCode, Advice | null>> = {
+  Unread: (affected, facts) =>
+    adviseOnFailedStart(affected, facts) ?? adviseLaterAndNow(affected, facts),
+  OldVariable: adviseRestart,
+  LeftoverPin: adviseRestart,
+  NextStart: adviseRestart,
+  LiveEdit: ({ source }) =>
+    `to accept that, annotate the workload with fleetreload.dev/delivery=${source}=Live. For waves, choose Restart in place of Live`,
+  NoReport: ({ pods }, { input }) =>
+    `run kubectl reload doctor ${pods[0]?.name} -n ${input.namespace}`,
+  Complained: readLog,
+  NoLogLine: readLog,
+  LogUnreadable: () =>
+    "check the chart's value podLogs, and that the pattern is not slow to compile",
+  SharedMount: (_, facts) => adviseToConfirm('handle.verify', facts),
+  NotSeenRead: (_, facts) => adviseToConfirm('handle.verify', facts),
+  Unchecked: (_, facts) =>
+    adviseToConfirm(
+      'handle.check, preflight.command or handle.verify. A verify that compares a key confirms only the edits of that key',
+      facts,
+    ),
+  Loading: null,
+  OtherRevision: null,
+  Unmanaged: null,
+  MayBeOlder: null,
+  AwaitingReport: null,
+  AwaitingLogLine: null,
+  ReadAndValid: null,
+  Confirmed: null,
+  Started: null,
+};
+
 export function adviseOnVerdict(
   code: VerdictCode,
   affected: Affected,
   facts: Facts,
 ): string | null {
-  const { namespace } = facts.input;
-  const [first] = affected.pods;
+  return ADVICE[code]?.(affected, facts) ?? null;
+}
+
+function adviseToConfirm(fields: string, facts: Facts): string {
   // The operator would overwrite an edit of a generated policy.
   const set = facts.situation.isGenerated ? 'write a policy with' : 'set';
   const getAuto = sayHowToGetAuto(describeSetup(facts));
   const orAuto = getAuto === null ? '' : `. To replace pods when in doubt, ${getAuto}`;
-  switch (code) {
-    case 'Unread':
-      return adviseOnFailedStart(affected, facts) ?? adviseLaterAndNow(affected, facts);
-    case 'OldVariable':
-    case 'LeftoverPin':
-    case 'NextStart':
-      return adviseRestart(affected, facts);
-    case 'LiveEdit':
-      return `to accept that, annotate the workload with fleetreload.dev/delivery=${affected.source}=Live. For waves, choose Restart in place of Live`;
-    case 'NoReport':
-      return `run kubectl reload doctor ${first?.name} -n ${namespace}`;
-    case 'Complained':
-    case 'NoLogLine':
-      return `to see what the app has logged, run kubectl logs ${first?.name} -n ${namespace}`;
-    case 'LogUnreadable':
-      return "check the chart's value podLogs, and that the pattern is not slow to compile";
-    case 'SharedMount':
-    case 'NotSeenRead':
-      return `to confirm reloads, ${set} handle.verify${orAuto}`;
-    case 'Unchecked':
-      return `to confirm reloads, ${set} handle.check, preflight.command or handle.verify. A verify that compares a key confirms only the edits of that key${orAuto}`;
-    case 'Loading':
-    case 'OtherRevision':
-    case 'Unmanaged':
-    case 'MayBeOlder':
-    case 'AwaitingReport':
-    case 'AwaitingLogLine':
-    case 'ReadAndValid':
-    case 'Confirmed':
-    case 'Started':
-      return null;
-  }
+  return `to confirm reloads, ${set} ${fields}${orAuto}`;
 }
 
 /** A pod that has started since is the first to read the edit. A restart would break the others. */
