@@ -380,3 +380,18 @@ test('a checksum in the pod template is named if the policy reloads', () => {
   assert.equal(exitCode, 0);
   assert.doesNotMatch(lint(POLICY.replace(/handle:.*/, ''), pod).stdout, /checksum/);
 });
+
+test('a checksum is also named if a policy without a handle reloads by Auto', () => {
+  const pod = POD.replace(
+    'labels:',
+    `annotations: { checksum/config: ${'a'.repeat(64)} }, labels:`,
+  );
+  const deployment = `
+kind: Deployment
+metadata: { name: web, annotations: { fleetreload.dev/delivery: Auto } }
+spec:
+  template:${pod.replace('kind: Pod\n', '').replaceAll('\n', '\n    ')}
+`;
+  const { stdout } = lint(POLICY.replace(/handle:.*/, ''), deployment);
+  assert.match(stdout, /changes checksum\/config replaces the pods anyway/);
+});

@@ -7,7 +7,6 @@
 import { gatesIn } from '../../crds/gates/gates.ts';
 import { signalTarget } from '../../crds/handles/handle.ts';
 import { type ReloadClassSpec, type ReloadPolicy } from '../../crds/reload-policy.ts';
-import { readConfigShape } from '../../lib/delivery/config-shape.ts';
 import { readDeliveries } from '../../lib/delivery/policy-deliveries.ts';
 import { alwaysReplacesPods, mayReplacePods, takesNoPods } from '../../lib/inject/claim.ts';
 import { RUN_AS_USER } from '../../lib/inject/identity.ts';
@@ -126,16 +125,17 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
       ),
     ];
   });
+  const previews = previewPolicies(objects);
   const warnings = [
     ...fileWarnings,
     ...policyWarnings,
     ...classWarnings,
-    ...findLiveSources(objects),
+    ...findLiveSources(previews),
     ...templates.flatMap((it) => findLeftOutConfig(it, policiesOf(it))),
   ];
   const notes = templates.flatMap((it) => [
     ...noteRootSidecar(it, policiesOf(it)),
-    ...noteChecksums(it, policiesOf(it)),
+    ...noteChecksums(it, policiesOf(it), previews),
   ]);
   const summary = `${countObjects(policies.length, others)}: ${countWarnings(warnings)}`;
   return {
@@ -196,10 +196,16 @@ function noteRootSidecar(
 function noteChecksums(
   { pod, owner, location }: PodTemplateRef & { readonly location: string },
   selectingPolicies: readonly ReloadPolicy[],
+  previews: Previews,
 ): readonly string[] {
-  if (selectingPolicies.length === 0) return [];
-  const { uses } = readConfigShape(pod, undefined);
-  const deliveries = selectingPolicies.flatMap((it) => readDeliveries(it, uses));
+  const deliveries = selectingPolicies.flatMap((policy) => {
+    const { name, namespace } = policy.metadata;
+    const { preview } =
+      previews.find(
+        (it) => it.policy.metadata.name === name && it.policy.metadata.namespace === namespace,
+      ) ?? {};
+    return preview?.sources ?? readDeliveries(policy);
+  });
   const notes = new Set(deliveries.flatMap((it) => warnOfChecksums(pod, it)));
   return [...notes].map((note) => `${location}: ${owner.key}: ${note}`);
 }
@@ -255,19 +261,26 @@ function findWeakChecks(
   ];
 }
 
-/**
- * Warns of a source that the operator would leave to Kubernetes, although nobody asked for that. A
- * certificate or a credential counts only if the policy lists it.
- */
-function findLiveSources(located: readonly LocatedObject[]): readonly string[] {
+type Previews = ReturnType<typeof previewPolicies>;
+
+/** `preview` has the deliveries of a policy whose workloads are in the files. */
+function previewPolicies(located: readonly LocatedObject[]) {
   const objects = located.map(({ value }) => value).filter(hasMetadata) as AnyObject[];
   const surroundingsIn = indexSurroundings(objects);
   const written = located.flatMap(({ location, value }) =>
     readWrittenPolicies([value], surroundingsIn().classOf).map((it) => ({ ...it, location })),
   );
   const previews = previewWritten(written, pickWorkloads(objects), surroundingsIn);
-  return written.flatMap(({ policy, location }) => {
-    const { sources = [], mistake = null } = previews.get(policy) ?? {};
+  return written.map((it) => ({ ...it, preview: previews.get(it.policy) }));
+}
+
+/**
+ * Warns of a source that the operator would leave to Kubernetes, although nobody asked for that. A
+ * certificate or a credential counts only if the policy lists it.
+ */
+function findLiveSources(written: Previews): readonly string[] {
+  return written.flatMap(({ policy, location, preview }) => {
+    const { sources = [], mistake = null } = preview ?? {};
     const expected =
       policy.spec.sources.length > 0 ? ['Annotated'] : ['Annotated', 'Certificate', 'NotConfig'];
     const warnings = sources.flatMap(({ source, delivery, reason }) =>
