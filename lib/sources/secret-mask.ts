@@ -12,6 +12,8 @@ export type SecretMask = { readonly mask: Mask; readonly isMasked: boolean };
 
 type SecretUser = Pick<Pod, 'namespace' | 'bornAt' | 'refersTo' | 'optional' | 'hasOutsideSecret'>;
 
+type Known = Pick<SourceContent, 'files'> & { readonly isKnown: boolean | undefined };
+
 /** A rollback waits for these requests. */
 const MAX_SECRETS = 32;
 const TIMEOUT_MS = 3000;
@@ -35,7 +37,11 @@ export async function readSecretMask(
   return { mask: mask ?? ((line) => line), isMasked: mask !== null && knowsAll };
 }
 
-async function readSecret(kube: Pick<Kube, 'get'>, pod: SecretUser, reference: string) {
+async function readSecret(
+  kube: Pick<Kube, 'get'>,
+  pod: SecretUser,
+  reference: string,
+): Promise<Known> {
   const path = sourcePath('Secret', pod.namespace, reference.slice('Secret/'.length));
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const object = await kube.get<SourceData>(path, { signal }).catch(() => undefined);
@@ -45,5 +51,10 @@ async function readSecret(kube: Pick<Kube, 'get'>, pod: SecretUser, reference: s
   const writeTimes = [creationTimestamp, ...managedFields.map(({ time }) => time)];
   // After an edit, the pod may still have the value from before.
   const isUnedited = writeTimes.every((time) => Date.parse(time ?? '') <= pod.bornAt);
-  return { files: secret.filesOf(object), isKnown: COPY_LABEL in labels || isUnedited };
+  const files = secret.filesOf(object);
+  if (isUnedited || labels[COPY_LABEL] === 'revision') return { files, isKnown: true };
+  // We rewrite `db-stable` for each edit of the policy, so only `db` tells whether it has changed.
+  const source = reference.replace(/-stable$/, '');
+  if (labels[COPY_LABEL] !== 'stable' || source === reference) return { files, isKnown: false };
+  return { files, isKnown: (await readSecret(kube, { ...pod, optional: [] }, source)).isKnown };
 }

@@ -25,6 +25,8 @@ for (const [value, line, expected, form] of [
   ['{"token":"abcd1","n":1}', 'token abcd1 is 1', 'token *** is 1', 'from JSON'],
   ['A=1\nTOKEN=abcd1==', 'TOKEN abcd1==', 'TOKEN ***', 'from a file of variables'],
   [`-----BEGIN-----\n${KEY_LINE}\n`, `bad ${KEY_LINE}`, 'bad ***', 'as one line of a key'],
+  ['tok_0123456789', 'cannot read `tok_012...`', 'cannot read `***...`', 'if the app has cut it'],
+  ['password=s3cretPw#prod', 'bad s3cretPw', 'bad ***', 'before a comment'],
   ['42', 'pin 42 at 1420', 'pin *** at 1420', 'as a short word'],
 ] as const)
   test(`a value is hidden ${form}`, () => assert.equal(createMask([value])?.(line), expected));

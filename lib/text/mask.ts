@@ -13,13 +13,15 @@ const MAX_VALUES_LENGTH = 512 * 1024;
 /** A long part is searched in pieces, because the app or we may have cut it. */
 const PIECE_LENGTH = 32;
 const MIN_PART_LENGTH = 4;
+/** Go's YAML parser quotes this many characters of a value, and other programs quote more. */
+const MIN_PREFIX_LENGTH = 7;
 const SHOWN_LENGTH = 400;
 /** A piece that begins in the shown text ends within this length, even if it is encoded. */
 const SEARCHED_LENGTH = 1000;
 
 /** The name in `password: hunter2` or `"password": "hunter2"`. A URL's scheme is no name. */
 const NAME = /^\s*(?:export |- )?"?[\w.-]+"?\s*(?::\s+|=(?=[^=]))|"[\w.-]+"\s*:/g;
-const SEPARATORS = [/["']/, /[\s"',;]+/, /[:@]/, /[\s"',;:=@/&?{}[\]<>()]+/];
+const SEPARATORS = [/["']/, /[\s"',;]+/, /[:@]/, /[\s"',;:=@/&?#{}[\]<>()]+/];
 /** A config file has these words, and they tell which line of a log is the error. */
 const ORDINARY_WORD = /^(true|false|null|https?|debug|info|warn|warning|error|fatal)$/i;
 const BASE64_RUN = /[\w+/-]{6,}=*/g;
@@ -57,13 +59,16 @@ function maskLine(wholeLine: string, pieces: readonly string[]): string {
   const line = wholeLine.slice(0, SEARCHED_LENGTH);
   const isHidden = new Uint8Array(line.length);
   const plain = toLowerCase(line);
-  for (const piece of pieces)
-    for (let at = plain.indexOf(piece); at >= 0; at = plain.indexOf(piece, at + 1)) {
-      const end = at + piece.length;
+  for (const piece of pieces) {
+    const prefix = piece.slice(0, MIN_PREFIX_LENGTH);
+    for (let at = plain.indexOf(prefix); at >= 0; at = plain.indexOf(prefix, at + 1)) {
+      let end = at + prefix.length;
+      while (end - at < piece.length && plain[end] === piece[end - at]) end += 1;
       // A value such as `1` would otherwise hide that digit in each number.
       const isInWord = /\w/.test(`${plain[at - 1] ?? ''}${plain[end] ?? ''}`);
       if (piece.length >= MIN_PART_LENGTH || !isInWord) isHidden.fill(1, at, end);
     }
+  }
 
   const runs = decodeRuns(line);
   const allDecoded = runs.map(({ decoded }) => decoded).join('\n');

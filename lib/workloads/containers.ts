@@ -201,6 +201,8 @@ const SLOW_CACHE_MESSAGE = /^failed to sync (configmap|secret) cache: /;
 const MAX_MESSAGE_LENGTH = 120;
 /** A sidecar that has been restarted less often may still recover. */
 const SIDECAR_RESTARTS = 2;
+/** The kubelet resets its back-off after this time. */
+const SIDECAR_LONG_RUN_MS = 600_000;
 
 /**
  * Returns why a pod does not run. Returns null while it runs or starts normally.
@@ -276,11 +278,16 @@ function containerTrouble(
     return { cause: 'outside', message: `container ${name} ended with its node`, words: null };
   const ended = lastRun?.terminated;
   // Our sidecar must run as long as its pod, so its exit code 0 is a failure, too.
-  const keepsEnding = isSidecar && restartCount >= SIDECAR_RESTARTS;
+  const keepsEnding = isSidecar && endsAgain(restartCount, lastRun);
   if (ended && (ended.exitCode !== 0 || keepsEnding))
     return { ...exitTrouble(name, ended, endsWithLog), ...(keepsEnding && { isSidecar: true }) };
   if (!waiting || isStarting(waiting)) return null;
   return { ...startTrouble(name, waiting), ...(isSidecar && { isSidecar }) };
+}
+
+/** The count covers the pod's whole life, so an exit after a long run is a first one. */
+function endsAgain(restartCount: number, lastRun: ContainerState | undefined): boolean {
+  return restartCount >= SIDECAR_RESTARTS && !(runMs(lastRun) > SIDECAR_LONG_RUN_MS);
 }
 
 function exitTrouble(

@@ -87,15 +87,20 @@ const aSecret = (metadata: object) => ({
   data: { token: btoa('live-token') },
 });
 const EDITED = { managedFields: [{ time: '2026-11-02T10:00:01Z' }] };
+const STABLE = { refersTo: ['Secret/api-stable'] };
+const getStable = (original: object) => async (path: string) =>
+  aSecret(path.endsWith('-stable') ? { ...EDITED, labels: { [COPY_LABEL]: 'stable' } } : original);
 
 for (const [get, marks, isMasked, when] of [
   [async () => aSecret({}), {}, true, 'its Secret is unedited'],
   [
-    async () => aSecret({ ...EDITED, labels: { [COPY_LABEL]: 'stable' } }),
+    async () => aSecret({ ...EDITED, labels: { [COPY_LABEL]: 'revision' } }),
     {},
     true,
-    'it has a copy',
+    'it has an immutable copy',
   ],
+  [getStable({}), STABLE, true, 'only we have rewritten its stable copy'],
+  [getStable(EDITED), STABLE, false, 'its stable copy has had another value'],
   [async () => aSecret(EDITED), {}, false, 'its Secret has had another value'],
   [async () => aSecret({}), { hasOutsideSecret: true }, false, 'it has a CSI volume'],
   [async () => null, {}, false, 'its Secret is gone'],

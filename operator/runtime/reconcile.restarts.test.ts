@@ -67,6 +67,15 @@ test('a StatefulSet without a handle gets one in its status, and loses it for Re
   assert.deepEqual(summarize(app).slice(0, 2), [6, 'Healthy']);
 });
 
+test('a policy without a handle gets no sidecar while its sources have a refused edit', async () => {
+  const app = createApp({ ...NO_HANDLE, kind: 'Deployment' });
+  await app.run(10);
+  await app.edit(1, 300, 'bad');
+  app.annotations[DELIVERY_ANNOTATION] = 'Auto';
+  await app.run(10);
+  assert.deepEqual([app.status()?.phase, app.status()?.memory?.chosen], ['Degraded', undefined]);
+});
+
 test('Auto gives a policy without a handle one, and replaces no pod for that', async () => {
   const app = createApp({ ...NO_HANDLE, kind: 'Deployment' });
   await app.run(10);

@@ -145,6 +145,19 @@ for (const [fault, removed, title] of [
     'so is one that cannot be created',
   ],
   [{ state: { terminated: { exitCode: 0 } } }, ['db-1'], 'so is one that ends without an error'],
+  [
+    {
+      state: {
+        terminated: {
+          ...OOM.terminated,
+          startedAt: '2026-11-01T10:00:00Z',
+          finishedAt: '2026-11-02T09:59:00Z',
+        },
+      },
+    },
+    null,
+    'one crash after a long run is not enough',
+  ],
   [{ restartCount: 1 }, null, 'two crashes are not enough'],
   [{ unreadySeconds: 29, phase: 'Running' }, null, 'a short outage is not enough'],
   [{ phase: 'Running' }, ['db-1'], 'a pod is replaced if its sidecar fails after the start'],

@@ -19,7 +19,12 @@ import { type ConfigShape, EMPTY_SHAPE } from '../../../lib/delivery/config-shap
 import { canRunTwice } from '../../../lib/delivery/delivery-fields.ts';
 import { chooseWithoutHandle } from '../../../lib/delivery/policy-deliveries.ts';
 import { profilesOfClass, recognizePrograms } from '../../../lib/delivery/recognize-programs.ts';
-import { alwaysReplacesPods, isGenerated, takesNoPods } from '../../../lib/inject/claim.ts';
+import {
+  alwaysReplacesPods,
+  hasRefusedEdit,
+  isGenerated,
+  takesNoPods,
+} from '../../../lib/inject/claim.ts';
 import type { Harm } from '../../../lib/model/delivery.ts';
 import { findBans } from '../../../lib/policy/binding-bans.ts';
 import { withChosenFields } from '../../../lib/policy/chosen-fields.ts';
@@ -113,8 +118,7 @@ export async function deliveriesWithoutHandle(
       (templates[0] ? templates : pods).some((it) => selects(other.spec.targets, it)),
     );
   const stored = policy.status?.memory?.chosen;
-  const mayAddSidecar =
-    (isAlone || stored !== undefined) && !workloads.some(({ owner }) => isOtherOwner(owner));
+  const mayAddSidecar = maySidecarBeChosen(policy, workloads, isAlone);
   const hasPinnedPods = pods.some(isOnlyPinned);
   const deliveries = chooseWithoutHandle(spec, inputs, { mayAddSidecar, hasPinnedPods });
   // Sidecars may have the candidate's files, so they stay under control until the rollout has
@@ -126,6 +130,16 @@ export async function deliveriesWithoutHandle(
     deliveries: deliveries && { ...deliveries, canRunTwice: false },
     isAlone,
   };
+}
+
+function maySidecarBeChosen(
+  policy: ReloadPolicy,
+  workloads: Selection['workloads'],
+  isAlone: boolean,
+): boolean {
+  if (workloads.some(({ owner }) => isOtherOwner(owner))) return false;
+  // A first sidecar may make another source Live, and new pods would then read its refused edit.
+  return policy.status?.memory?.chosen !== undefined || (isAlone && !hasRefusedEdit(policy));
 }
 
 /** Why we may not replace the workload's pods to add or remove a sidecar, or null. */

@@ -13,7 +13,7 @@ import {
 
 const ERRORS: Gate = { kind: 'errors', name: 'errors', dryRun: false };
 const HTTP = { kind: 'answers', name: 'health', failures: 1 } as const;
-const BLIND = /no gate saw enough requests to tell whether they fail/;
+const BLIND = /judged by probes only, since no gate saw enough requests/;
 
 function setBakes(fake: FakeCluster, bakeMs: number): void {
   const waves = ([1, '100%'] as const).map((upTo) => ({

@@ -242,6 +242,12 @@ for (const [given, expected, why] of [
   test(`is the pin suspected? ${why}`, () =>
     assert.deepEqual(decide({ usesPins: true, ...given }), expected));
 
+test('a pod that holds state stays if its sidecar fails, although its app once failed to start', () => {
+  const pods = [aPod({ hasState: true, sidecarFault: { message: 'it ended', isPull: false } })];
+  const before = [{ ...exemption, verdict: 'Proved', cause: 'NoImage' } as const];
+  assert.deepEqual(decide({ pods, before, now: AT + 2_000 }), ['Proved', []]);
+});
+
 test('a workload is exempted while the sidecar image cannot be pulled, even if other pods have it', () => {
   const noImage = aPod({
     starts: [],

@@ -271,8 +271,10 @@ function planWith(
 
 function failedManagedPods(pods: readonly StartingPod[], now: Millis): readonly StartingPod[] {
   const cannotStart = (pod: StartingPod) =>
-    (now >= sidecarFailsAt(pod) && !pod.hasState) || pod.lacksShell === true;
-  return pods.filter((pod) => pod.isManaged && (hasFailedToStart(pod) || cannotStart(pod)));
+    hasFailedToStart(pod) || now >= sidecarFailsAt(pod) || pod.lacksShell === true;
+  // The app may have run for days after a few failed starts, and has data by now.
+  const wouldLoseData = ({ hasState, sidecarFault }: StartingPod) => hasState && sidecarFault;
+  return pods.filter((pod) => pod.isManaged && cannotStart(pod) && !wouldLoseData(pod));
 }
 
 function unmanagedSince(at: Millis, pods: readonly StartingPod[]): readonly StartingPod[] {

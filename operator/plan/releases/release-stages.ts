@@ -43,9 +43,12 @@ export function blockingReleases(snapshot: Snapshot): readonly Release[] {
 }
 
 /** The release's controller moves the pods at its own pace. */
-export function isUnbounded({ stage, noWaves, owner }: Release, rollout: Rollout): boolean {
+export function isUnbounded(release: Release, rollout: Rollout): boolean {
+  const { stage, noWaves, owner, triedWith } = release;
+  // A template that has failed stays held, even if its canary comes back without the sidecar.
+  const hasFailed = owner.ownPace === 'LeftOut' && stage === 'waiting' && triedWith !== null;
   // A Deployment with Recreate has no waves either, but it can wait until its rollout begins.
-  const isNeverHeld = owner.ownPace !== undefined && owner.ownPace !== 'Recreate';
+  const isNeverHeld = owner.ownPace !== undefined && owner.ownPace !== 'Recreate' && !hasFailed;
   if (stage === 'passed' || isNeverHeld) return true;
   const hasBegun = stage === 'open' && rollout.kind !== 'Pending';
   const skipsWaves = (noWaves ?? rollout.noWaves) !== null;

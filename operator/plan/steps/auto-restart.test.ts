@@ -210,3 +210,11 @@ test('a reload that follows a restart is not called a restart', async () => {
   await playEdit(fake, 'good 2, port 81');
   assert.match(fake.message, /is stable: the pods reloaded, and none was replaced;/);
 });
+
+test('a revert replaces the pods if the app does not read it, although the edit was reloaded', async () => {
+  const fake = await anAutoCluster(WATCHES, { replicas: 4 });
+  await playEdit(fake, 'good 2, port 80');
+  fake.app.reader = READS_LATE;
+  const { replaced, loaded } = await playEdit(fake, BEFORE);
+  assert.deepEqual([replaced, loaded], [4, [BEFORE]]);
+});

@@ -52,7 +52,7 @@ export type AutoStep =
 
 /** For a wave whose pods have all answered. `isOver`: nothing else keeps the wave open. */
 export function chooseAutoStep(view: ActiveView, isOver: boolean): AutoStep {
-  const { policy, replacesPods, state, rollout, candidate } = view;
+  const { policy, replacesPods, state, rollout } = view;
   if (policy.auto === undefined || replacesPods) return { kind: 'go on', state };
   const loads = classifyLoads(view);
   const withKind = (kind: Load['kind']) => loads.filter(({ load }) => load.kind === kind);
@@ -70,12 +70,21 @@ export function chooseAutoStep(view: ActiveView, isOver: boolean): AutoStep {
 
   const quietAt = unread.length > 0 || isOver ? null : awaitComplaint(view, unproved);
   if (quietAt !== null) return { kind: 'wait', until: quietAt, reasons: [] };
-  const choice = replacesAll
-    ? { needsRestart: true }
-    : { replacedWave: { rollout: rollout.number, wave: rollout.wave } };
   const begunAgain = { ...withoutBake(rollout), canaries: [], progressedAt: view.now };
-  const recorded = withEvidence(noted, candidate, choice);
+  const recorded = recordChoice(view, noted, replacesAll);
   return { kind: 'replace', state: { ...recorded, rollout: begunAgain } };
+}
+
+function recordChoice(view: ActiveView, state: State, replacesAll: boolean): State {
+  const { rollout, candidate, stable } = view;
+  // Pods that only catch up with stable have no edit to tell them apart.
+  if (!replacesAll || stable === null || candidate === stable) {
+    const replacedWave = { rollout: rollout.number, wave: rollout.wave };
+    return withEvidence(state, candidate, { replacedWave });
+  }
+  // The record is that of the later of the two revisions.
+  const isEarlier = state.earlier.some(({ revision }) => revision === candidate);
+  return withEvidence(state, isEarlier ? stable : candidate, { needsRestart: true });
 }
 
 function classifyLoads(view: ActiveView): readonly Loaded[] {
