@@ -3,6 +3,10 @@
 #
 #     docker build --target operator --tag fleet-reload-operator .
 #     docker build --target sidecar --tag fleet-reload-sidecar .
+#
+# For another architecture, add --platform. Debian 12's Podman and Buildah also need both platforms by name:
+#
+#     podman build --platform linux/arm64 --build-arg BUILDPLATFORM=linux/amd64 --build-arg TARGETPLATFORM=linux/arm64 …
 
 # An image with npm, and with Node.js 24 at /usr/local/bin/node.
 ARG NODE_IMAGE=node:24-slim
@@ -28,9 +32,10 @@ RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca \
   if [ -s /run/secrets/ca ]; then export NODE_EXTRA_CA_CERTS=/run/secrets/ca; fi \
   && node hack/images/write-bundles.ts /out ${TARGETARCH}
 
-FROM ${NODE_IMAGE} AS nodejs
+# Without its own --platform, Buildah 1.28 would give a later stage the image of the first one.
+FROM --platform=${TARGETPLATFORM} ${NODE_IMAGE} AS nodejs
 
-FROM ${BASE_IMAGE} AS runtime
+FROM --platform=${TARGETPLATFORM} ${BASE_IMAGE} AS runtime
 # Mode 711 hides the sidecar's token and memory from other containers of its pod. See SECURITY.md.
 COPY --from=nodejs --chmod=711 /usr/local/bin/node /usr/bin/node
 COPY --from=build /accounts/ /etc/
