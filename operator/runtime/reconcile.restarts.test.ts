@@ -70,7 +70,7 @@ test('a StatefulSet without a handle gets one in its status, and loses it for Re
 test('a policy without a handle gets no sidecar while its sources have a refused edit', async () => {
   const app = createApp({ ...NO_HANDLE, kind: 'Deployment' });
   await app.run(10);
-  await app.edit(1, 300, 'bad');
+  await app.edit(1, 400, 'bad');
   app.annotations[DELIVERY_ANNOTATION] = 'Auto';
   await app.run(10);
   assert.deepEqual([app.status()?.phase, app.status()?.memory?.chosen], ['Degraded', undefined]);
