@@ -18,7 +18,7 @@ for (const [stored, why] of [
   });
 
 for (const [invalid, path] of [
-  [{ names: 7, version: MEMORY_VERSION + 1 }, 'version'],
+  [{ sources: 7, version: MEMORY_VERSION + 1 }, 'version'],
   [{ exemptions: {} }, 'exemptions'],
   [{ progress: [] }, 'progress'],
   [{ progress: { takenBack: [{ source: 1 }] } }, 'progress.takenBack.0.revision'],

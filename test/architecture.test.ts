@@ -13,7 +13,7 @@ const LAYERS = [
   'crds',
   'lib/text',
   'lib/model',
-  ...subfolders('operator/plan', 'state pods releases holds waves move judge steps status'),
+  ...subfolders('operator/plan', 'state pods releases sources holds waves move judge steps status'),
   ...subfolders(
     'lib',
     'process protocol limits kube workloads access pki http sources inject delivery gates preflight policy',

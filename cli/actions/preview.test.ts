@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { withRevoked } from '../../lib/model/testing/records.ts';
 import { revisionName } from '../../lib/sources/content.ts';
 import { aPolicy, aReload, healthy, remembering, rolling, STABLE } from '../testing/objects.ts';
 import { previewAction } from './preview.ts';
@@ -72,7 +73,7 @@ test('an abort of a template names no revision twice', () => {
 
 test('an abort to a revoked Secret is refused by the check of the planner', () => {
   const stable = aRevision('a', 'a');
-  const memory = { revoked: [{ name: 'db', digest: 'a'.repeat(16) }] };
+  const memory = withRevoked({ name: 'db', digest: 'a'.repeat(16) });
   const policy = aPolicy({ ...rolling, stableRevision: stable.name, revisions: [stable], memory });
   assert.match(previewAction('abort', policy, []).refusal ?? '', /Secret db is revoked/);
 });

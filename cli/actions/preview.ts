@@ -10,6 +10,7 @@ import { stableIn } from '../../crds/reload-policy-status.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { isByPerson, type Reason, SOURCE_FAULTS } from '../../lib/model/reasons.ts';
 import type { RevisionRequest, Situation } from '../../lib/model/situation.ts';
+import { listRevoked } from '../../lib/model/source-table.ts';
 import { toPlannerPolicy } from '../../lib/policy/planned-policy.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
@@ -221,10 +222,10 @@ export function sayKeptSecrets(
 /** The planner's view, as far as the status tells. No check of an action reads the pods. */
 function viewOfStatus(policy: ReloadPolicy, reloads: readonly Reload[]): View {
   const { spec, status = {} } = policy;
-  const { sourceRevision, stableRevision, reasons = [], memory } = status;
+  const { sourceRevision, stableRevision, reasons = [] } = status;
   const textOf = (code: string) => reasons.find(({ reason }) => reason === code)?.text;
   const revoked = [...keptRevisions(policy, reloads)].map(([revision, sources]) => {
-    const secrets = sources.filter((it) => isRevoked(memory?.revoked ?? [], it));
+    const secrets = sources.filter((it) => isRevoked(listRevoked(status), it));
     return [revision, secrets.map(({ name }) => name)] as const;
   });
   const stored = progressOf(status) ?? INITIAL_PROGRESS;

@@ -19,6 +19,7 @@ import {
   SECRETS,
 } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
+import { migrateIfOld } from '../../lib/policy/migrate-memory.ts';
 import { COPY_LABEL } from '../../lib/sources/revisions.ts';
 import { hasUsersSafeToEvict } from '../../lib/workloads/pod-config.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/workloads/pod-marks.ts';
@@ -108,7 +109,7 @@ export const phases: readonly ((kube: Kube, run: Run) => Promise<readonly Remova
 /** After the uninstall, new pods read the live sources, even if their content has not passed. */
 async function warnOfEdits(kube: Kube, { isDryRun }: Run): Promise<readonly RemovalStep[]> {
   const policies = await listAs(kube, POLICIES, withLeanMetadata<ReloadPolicy>);
-  const steps = policies.map(async (policy) => {
+  const steps = policies.map(migrateIfOld).map(async (policy) => {
     const { message, observedSources = [] } = policy.status ?? {};
     const sources = observedSources.map(({ kind, name }) => `${kind} ${name}`).join(', ');
     // The status advises commands that need the policy, and a real run deletes the policy.

@@ -21,6 +21,7 @@ import {
 import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { withChosenFields } from '../../lib/policy/chosen-fields.ts';
 import { adviseConfirmation, canConfirm } from '../../lib/policy/confirmation.ts';
+import { migrateIfOld } from '../../lib/policy/migrate-memory.ts';
 import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import {
@@ -175,7 +176,7 @@ export function withEffectiveSpec(policy: ReloadPolicy, classOf: ClassLookup): R
       ({ reason }) => reason === 'Observing' || reason === 'ObservingPinnedPods',
     );
   return withChosenFields(
-    { ...policy, spec: inheritsObserve ? { ...spec, mode: 'Observe' } : spec },
+    { ...migrateIfOld(policy), spec: inheritsObserve ? { ...spec, mode: 'Observe' } : spec },
     'handle' in policy.spec ? undefined : policy.status?.memory?.chosen,
   );
 }

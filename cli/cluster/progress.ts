@@ -13,6 +13,7 @@ import { KubeError } from '../../lib/kube/errors.ts';
 import { isWorse, sayFindings } from '../../lib/model/findings.ts';
 import { isByProbesOnly } from '../../lib/model/progress.ts';
 import { traitsOf } from '../../lib/model/reasons.ts';
+import { listStartupSources, readNames } from '../../lib/model/source-table.ts';
 import { traitsOfVerdict, type VerdictGroup } from '../../lib/model/verdicts.ts';
 import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
 import { isAcceptedGap } from '../../lib/policy/protection.ts';
@@ -186,7 +187,7 @@ function findUnseen(
   const seen = new Map(
     observedSources.map(({ kind, name, resourceVersion }) => [`${kind}/${name}`, resourceVersion]),
   );
-  for (const { source, version } of status.memory?.startupSources ?? []) seen.set(source, version);
+  for (const { source, version } of listStartupSources(status)) seen.set(source, version);
   const unseen = [...versions].flatMap(([source, version]) =>
     seen.get(source) === version ? [] : source.replace('/', ' '),
   );
@@ -203,13 +204,11 @@ export async function readSourceVersions(
   const sources =
     spec.sources.length > 0
       ? sourcesOf(spec.sources)
-          .map((source) => ({ ...source, name: objectFor(status?.memory?.names, source) }))
+          .map((source) => ({ ...source, name: objectFor(readNames(status), source) }))
           // The operator does not read these.
           .filter((source) => !findSource(live, source))
       : (status?.observedSources ?? []);
-  const readAtStartup = (status?.memory?.startupSources ?? []).map((it) =>
-    parseSourceKey(it.source),
-  );
+  const readAtStartup = listStartupSources(status).map((it) => parseSourceKey(it.source));
   const found = await Promise.all(
     [...sources, ...readAtStartup].map(async ({ kind, name }) => {
       const object = await kube

@@ -218,8 +218,8 @@ for (const [flags, exitCode] of [
   });
 
 test('wait gives no verdict before the operator has seen the edit of a Live source', async () => {
-  const db = { source: 'Secret/db', version: '2', writtenAt: 0, keys: 'all', values: [] };
-  const policy = { ...DONE, status: { ...DONE.status, memory: { startupSources: [db] } } };
+  const db = { source: 'Secret/db', live: { version: '2', writtenAt: 0, keys: 'all', values: [] } };
+  const policy = { ...DONE, status: { ...DONE.status, memory: { sources: [db] } } };
   const get = async (path: string) => {
     if (path.endsWith('/secrets/db')) return { metadata: { resourceVersion: '3' } };
     return path.includes('/reloadpolicies/') ? policy : null;

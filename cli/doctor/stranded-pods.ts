@@ -16,6 +16,7 @@ import { profilesOfClass, recognizePrograms } from '../../lib/delivery/recognize
 import { alwaysReplacesPods, isGenerated, takesNoPods } from '../../lib/inject/claim.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { HARMS } from '../../lib/model/delivery.ts';
+import { readNames } from '../../lib/model/source-table.ts';
 import { sourceFor } from '../../lib/sources/names.ts';
 import { indexReferences } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
@@ -84,5 +85,5 @@ function listChangedSources({ status }: ReloadPolicy, next: Deliveries['sources'
   return next
     .filter(({ delivery }) => delivery !== 'Restart')
     .filter(({ source, delivery }) => delivery !== (present.get(source) ?? 'Restart'))
-    .map(({ source }) => parseSourceKey(sourceFor(status?.memory?.names ?? {}, source)));
+    .map(({ source }) => parseSourceKey(sourceFor(readNames(status), source)));
 }

@@ -9,6 +9,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
 import { type PolicyDelivery, readDeliveries } from '../../lib/delivery/policy-deliveries.ts';
 import { isKube, KubeError, nullIf } from '../../lib/kube/errors.ts';
+import { readNames } from '../../lib/model/source-table.ts';
 import { inherit, splitOwnSpec } from '../../lib/policy/read-policy.ts';
 import { createCheck } from '../../lib/preflight/checker-job.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
@@ -295,7 +296,7 @@ async function readSource(
 ): Promise<SourceContent> {
   const { kind, name, optional, keys } = source;
   const edited = edits.findLast((it) => isSource(source, it.kind, it.metadata.name));
-  const objectName = objectFor(policy.status?.memory?.names, source);
+  const objectName = objectFor(readNames(policy.status), source);
   const path = sourcePath(kind, policy.metadata.namespace, objectName);
   const object = edited ? asStored(edited) : await kube.get<SourceData>(path);
   if (object === null && !optional)

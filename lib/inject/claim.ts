@@ -305,9 +305,10 @@ function isUsedBy({ refersTo = [] }: Pod): (source: Source) => boolean {
 
 type Judged = Pick<ReloadPolicy, 'status'>;
 
-/** The planner's verdict. A status of an earlier version has none, so it is judged here. */
+/** A person may have removed the memory. The public status then still shows a refusal. */
 function readLiveVerdict({ status = {} }: Judged): LiveVerdict {
-  return status.memory?.progress?.live ?? judgeLive(status);
+  if (status.memory === undefined) return judgeLive(status);
+  return status.memory.progress?.edit?.verdict ?? 'free';
 }
 
 /** The sources have content that was refused, or stopped by the fleet. No pod should read it. */

@@ -171,7 +171,11 @@ function injectFor(
     const obstacle = whyNoRevision(policy) ?? exemptedBy(policy, pod, 'sidecar');
     if (obstacle !== null) return refused(obstacle);
   }
-  const skippedVolumes = new Set([...contested.lost.keys(), ...pinnedVolumes(pod, policy)]);
+  const skippedVolumes = new Set([
+    ...contested.lost.keys(),
+    ...pinnedVolumes(pod, policy),
+    ...listBootstrapMounts(pod).map(({ name }) => name),
+  ]);
   const { pod: uncontestedPod, restore } = hideVolumes(pod, skippedVolumes);
   const input: InjectionInput = {
     pod: uncontestedPod,
@@ -205,6 +209,14 @@ function pinnedVolumes({ spec: { volumes = [] } }: PodManifest, policy: ReloadPo
   const isPinned = (volume: Volume) =>
     shownBy(volume).some((it) => sources.includes(keyOfSource(it)));
   return volumes.filter(isPinned).map(({ name }) => name);
+}
+
+/** The sidecars take their first files from these. One may show the user's own Secret. */
+export function listBootstrapMounts(pod: PodManifest) {
+  return allContainers(pod)
+    .filter(isSidecarContainer)
+    .flatMap(({ volumeMounts = [] }) => volumeMounts)
+    .filter(({ mountPath }) => mountPath.startsWith('/fleet/bootstrap/'));
 }
 
 export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {

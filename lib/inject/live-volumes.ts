@@ -7,22 +7,17 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { stableIn } from '../../crds/reload-policy-status.ts';
 import { sourcesOf, withoutHash } from '../../crds/source.ts';
 import { pathOfSource } from '../sources/content.ts';
-import { isRevoked } from '../sources/revisions.ts';
 import { keyOfSource } from '../sources/source-cache.ts';
 import { LIVE_VOLUME_PREFIX, SIDECAR_CONTAINER } from '../workloads/pod-marks.ts';
 import {
   type Container,
-  type EnvVar,
   isLiveVolume,
   type PodManifest,
   referencesIn,
   type Volume,
 } from '../workloads/pod-spec.ts';
-import { templateOf } from '../workloads/templates.ts';
-import { hasReason, hasUnfinishedEdit, keepsLiveOut } from './claim.ts';
 import { alreadyFilled, findSidecar, shownBy, withOriginalMounts } from './filled-volumes.ts';
 import { bootstrapVolume } from './sidecar-container.ts';
 
@@ -57,7 +52,8 @@ export function withLiveVolumes(
   const { env = [], volumeMounts = [] } = found.sidecar;
   const sidecar: Container = {
     ...found.sidecar,
-    env: [...env, ...describeLiveSources(policy, original)],
+    // operator/webhook/apply-reads.ts then says which of them the sidecar may start on.
+    env: [...env, { name: 'FLEETRELOAD_LIVE', value: 'refused' }],
     volumeMounts: [...volumeMounts, ...live.map(({ mount }) => mount)],
   };
   const spec = {
@@ -66,49 +62,6 @@ export function withLiveVolumes(
     volumes: [...volumes, ...live.map(({ volume }) => volume)],
   };
   return { ...pod, spec };
-}
-
-/** Tells the sidecar whether it may start on the live sources if the operator does not answer. */
-function describeLiveSources(policy: ReloadPolicy, { metadata = {} }: PodManifest) {
-  if (!keepsLiveOut(policy, metadata.annotations) && !awaitsItsWave(policy, templateOf(metadata)))
-    return [{ name: 'FLEETRELOAD_LIVE', value: 'usable' }];
-  // As with a pin, a rotation must not be missed, and a revoked value must not come back.
-  const { uneditedSecrets = [], revoked = [] } = policy.status?.memory ?? {};
-  const liveSecrets = (stableIn(policy.status)?.sources ?? [])
-    .filter(({ kind }) => kind === 'Secret')
-    .filter((it) => uneditedSecrets.includes(it.name) || isRevoked(revoked, it));
-  const value = liveSecrets.map(pathOfSource).join(',');
-  return [
-    { name: 'FLEETRELOAD_LIVE', value: 'refused' },
-    ...(value === '' ? [] : [{ name: 'FLEETRELOAD_LIVE_EXCEPT', value }]),
-  ];
-}
-
-/**
- * For a new pod that has the sidecar already, as after a restore from a backup. The pod was told
- * long ago that it may start on the live sources, which may have a refused edit by now.
- */
-export function withoutLiveStart(pod: PodManifest): PodManifest {
-  const { initContainers = [] } = pod.spec;
-  const isUsable = ({ name, value }: EnvVar) => name === 'FLEETRELOAD_LIVE' && value === 'usable';
-  const sidecar = initContainers.find((it) => it.name === SIDECAR_CONTAINER);
-  if (!sidecar?.env?.some(isUsable)) return pod;
-  const env = sidecar.env.map((it) => (isUsable(it) ? { ...it, value: 'refused' } : it));
-  const changed = initContainers.map((it) => (it === sidecar ? { ...it, env } : it));
-  return { ...pod, spec: { ...pod.spec, initContainers: changed } };
-}
-
-/** The sources have an edit on trial, and a rollout will bring it to the pods of this template. */
-function awaitsItsWave(policy: ReloadPolicy, template: string | null): boolean {
-  if (!hasUnfinishedEdit(policy) || hasReason(policy, 'AwaitingNextStart')) return false;
-  const { memory, pods } = policy.status ?? {};
-  const { canaries = [], releases = [] } = memory?.progress ?? {};
-  // Sidecars that never reach the operator get edits only from the live sources.
-  const canReachSidecars = (pods?.connected ?? 0) > 0 || canaries.length > 0;
-  // A new template may need the edit that came with it.
-  const isNew = template !== null && memory?.templates?.includes(template) === false;
-  const isInRelease = releases.some((it) => it.template === template && !it.isPassed);
-  return canReachSidecars && !isNew && !isInRelease;
 }
 
 /** The containers and sources that the pod had before a generated policy gave it the sidecar. */

@@ -6,8 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { pinPod, withoutRenewed } from './pin.ts';
-import { aPolicy } from './testing/shapes.ts';
+import { pinPod } from './pin.ts';
 
 const web = { kind: 'ConfigMap', name: 'web', digest: 'aaaaaaaaaaaaaaaa' } as const;
 const login = { kind: 'Secret', name: 'login', digest: 'bbbbbbbbbbbbbbbb' } as const;
@@ -74,11 +73,3 @@ test('a required source that does not exist yet is not pinned', () => {
 
 test('a pod that refers to no source is left alone', () =>
   assert.equal(pinPod(parse(POD), { ...revision, sources: [{ ...web, name: 'nobody' }] }), null));
-
-test('without a leader, a new pod reads a renewed Secret live', () => {
-  const policy = {
-    ...aPolicy({ handle: { restart: {} } }),
-    status: { memory: { renewed: ['Secret/login'] } },
-  };
-  assert.deepEqual(withoutRenewed(policy, [web, { kind: 'Secret', name: 'login' }]), [web]);
-});

@@ -3,9 +3,8 @@
  * revision, `<source>-<digest>`.
  */
 
-import type { RevokedSecret } from '../../crds/memory.ts';
-import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, withoutHash } from '../../crds/source.ts';
+import { type RevokedVersion } from '../model/source-table.ts';
 import { findSource, type SourceKind } from '../sources/content.ts';
 import { type Names, objectFor } from '../sources/names.ts';
 import {
@@ -42,10 +41,8 @@ export const REVISION_ANNOTATION = 'fleetreload.dev/revision';
 export type PinOptions = {
   readonly revision: string;
   readonly sources: readonly SourceRef[];
-  /**
-   * The pod gets no copy with one of these values, and reads the Secret's present object instead.
-   */
-  readonly revoked?: readonly RevokedSecret[] | undefined;
+  /** The pod gets no copy of these versions, and reads the source's present object instead. */
+  readonly revoked?: readonly RevokedVersion[] | undefined;
   /** The pod reads the Secrets of these names live, because a rotation would go unnoticed. */
   readonly liveSecrets?: readonly string[] | undefined;
   /**
@@ -133,16 +130,6 @@ export function pinPod(pod: PodManifest, options: PinOptions): PodManifest | nul
     [SLOT_ANNOTATION]: slot,
   };
   return { ...renamed, metadata: { ...pod.metadata, annotations } };
-}
-
-/** The sidecar takes its first files from the user's Secrets, in place of `<source>-stable`. */
-export function withLiveBootstrap(pod: PodManifest, { status }: ReloadPolicy): PodManifest {
-  const { uneditedSecrets = [], names = {} } = status?.memory ?? {};
-  const renamed = withRenamedSources(pod, (kind, object) => {
-    const name = uneditedSecrets.find((it) => kind === 'Secret' && isStableOf(it, object));
-    return name === undefined ? null : objectFor(names, { kind, name });
-  });
-  return renamed ?? pod;
 }
 
 /**
@@ -251,17 +238,4 @@ function checkVariableKeys(container: Container, sources: readonly Source[]): st
     return `container ${container.name} takes its ${what} from ${read} of ${describeSource(source)}, and the policy takes only ${source.keys.join(', ')} of it: add the keys to the policy`;
   }
   return null;
-}
-
-/**
- * Leaves out the sources that a machine renews, such as certificates. While no leader is rolling
- * renewals out, their copies may expire, so new pods must read the originals. With `restartOn`,
- * nothing is left out, because the sidecar needs all sources of one revision.
- */
-export function withoutRenewed(
-  { spec, status }: ReloadPolicy,
-  sources: readonly SourceRef[],
-): readonly SourceRef[] {
-  if (spec.handle.restartOn !== undefined) return sources;
-  return sources.filter(({ kind, name }) => !status?.memory?.renewed?.includes(`${kind}/${name}`));
 }

@@ -215,14 +215,18 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
   return plainRecord({
     rollout: count,
     wave: count,
-    live: fc.option(fc.constantFrom(...(['free', 'held', 'refused'] as const))),
-    isBypassFree: fc.boolean(),
+    edit: fc.option(
+      plainRecord({
+        verdict: fc.constantFrom(...(['free', 'held', 'refused'] as const)),
+        isBypassFree: fc.boolean(),
+        seen: fc.option(plainRecord({ revision, at })),
+      }),
+    ),
     evidence: fc.array(plainRecord({ revision, isValid: fc.boolean(), loggedUntil: at })),
     arrivals: fc.constantFrom(null, {
       setup: 'a',
       keys: [{ file: 'configmaps/web/a', way: 'Unread' as const }],
     }),
-    seenEdit: fc.option(plainRecord({ revision, at })),
     stable: fc.option(revision),
     stableSince: fc.option(at),
     candidate: fc.option(revision),

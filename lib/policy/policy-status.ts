@@ -92,7 +92,9 @@ export function buildStatus(
   const findings = publicStatus.findings.map(({ reason, text }) => ({ reason, text }));
   const hasFindings = publicStatus.phase !== phase || findings.length > 0;
   const nonEmptyMemory = Object.entries(facts.memory).filter(
-    ([, value]) => typeof value !== 'object' || Object.keys(value).length > 0,
+    // A memory without `sources` is an old one: see migrate-memory.ts.
+    ([name, value]) =>
+      name === 'sources' || typeof value !== 'object' || Object.keys(value).length > 0,
   );
   const status: ReloadPolicyStatus = {
     observedGeneration: generation,

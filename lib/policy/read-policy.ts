@@ -6,7 +6,6 @@
 
 import { Gates } from '../../crds/gates/gates.ts';
 import { API_VERSION } from '../../crds/kind.ts';
-import { readMemory } from '../../crds/memory.ts';
 import {
   MERGED_FIELDS,
   ReloadClassSpec,
@@ -23,6 +22,7 @@ import { GENERATED_LABEL } from '../workloads/pod-marks.ts';
 import { conditionsIn } from '../workloads/selector.ts';
 import { withChosenFields } from './chosen-fields.ts';
 import { readJoined } from './join-application.ts';
+import { withCurrentMemory } from './migrate-memory.ts';
 
 /**
  * A parsed policy, or the reason why it cannot be parsed. A newer version may have written it, for
@@ -118,7 +118,7 @@ export function readPolicy(
     : admitSpec(spec, otherEntries());
   const parsed = ReloadPolicy.safeParse({ ...raw, spec: admitted });
   if (!parsed.success) return { kind: 'unreadable', message: describeIssues(parsed.error) };
-  const { policy, stateFault } = checkMemory(
+  const { policy, stateFault } = withCurrentMemory(
     stripPolicy({
       ...parsed.data,
       ...(isSpecUnchanged && { spec: before.unchosenSpec ?? before.policy.spec }),
@@ -142,12 +142,6 @@ function withChoice(entry: PolicyEntry & { readonly kind: 'policy' }) {
   const { spec, status } = entry.policy;
   const policy = withChosenFields(entry.policy, entry.hasNoHandle && status?.memory?.chosen);
   return { ...entry, policy, unchosenSpec: policy.spec === spec ? undefined : spec };
-}
-
-function checkMemory(policy: ReloadPolicy): { policy: ReloadPolicy; stateFault?: string } {
-  const { memory, fault } = readMemory(policy.status?.memory ?? {});
-  if (fault === null) return { policy };
-  return { policy: { ...policy, status: { ...policy.status, memory } }, stateFault: fault };
 }
 
 function withClass(policy: ReloadPolicy, own: OwnSpec, classOf: ClassLookup) {

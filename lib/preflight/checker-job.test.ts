@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { withNames } from '../model/testing/records.ts';
 import { contentOf } from '../sources/testing/a-store.ts';
 import { type PodManifest, referencesIn } from '../workloads/pod-spec.ts';
 import { workloadId } from '../workloads/workload-id.ts';
@@ -15,7 +16,7 @@ const POLICY = ReloadPolicy.parse({
     targets: { selector: { matchLabels: { app: 'web' } } },
     preflight: { command: { command: ['nginx', '-t'] } },
   },
-  status: { memory: { names: { 'ConfigMap/web': ['ConfigMap/web-v2', 'ConfigMap/web'] } } },
+  status: { memory: withNames({ 'ConfigMap/web': ['ConfigMap/web-v2', 'ConfigMap/web'] }) },
 });
 
 for (const [configMap, naming] of [

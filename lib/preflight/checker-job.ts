@@ -10,6 +10,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { withoutHashes, withRenamedSources } from '../inject/pin.ts';
 import { findByName, type Kube, pathIn, pathOf } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
+import { readNames } from '../model/source-table.ts';
 import type { RevisionContent } from '../sources/content.ts';
 import { sourceFor } from '../sources/names.ts';
 import { COPY_LABEL } from '../sources/revisions.ts';
@@ -197,7 +198,7 @@ function buildPodSpec(context: CheckContext, template: PodManifest, copySuffix: 
   // The template may call the source `web` by another name: `web-5d9c7b8f4k` or `web-v2`.
   const appOnSources = withoutHashes(app, content.sources).pod;
   const appOnCopies = withRenamedSources(appOnSources, (kind, object) => {
-    const source = sourceFor(policy.status?.memory?.names ?? {}, `${kind}/${object}`);
+    const source = sourceFor(readNames(policy.status), `${kind}/${object}`);
     const i = content.sources.findIndex((it) => `${it.kind}/${it.name}` === source);
     return i < 0 ? null : nameCopy(name, copySuffix, i);
   });

@@ -5,6 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { withNames } from '../model/testing/records.ts';
 import { stripTemplate, type Template } from '../workloads/templates.ts';
 import { workloadId } from '../workloads/workload-id.ts';
 import { followNames, type Names } from './names.ts';
@@ -45,7 +46,7 @@ const policyThatFound = (name: string, names: Names = {}) => ({
   spec: { sources: [] },
   status: {
     revisions: [{ sources: [{ kind: 'ConfigMap' as const, name, digest: 'a' }] }],
-    memory: { names },
+    memory: withNames(names),
   },
 });
 const POLICY_ON_OLD = policyThatFound('web', { 'ConfigMap/web': refs(OLD) });
@@ -150,7 +151,11 @@ for (const [policy, templates, source, objects, why] of [
 test('a source that joins its origin again leaves no entry of its own', () => {
   const sources = ['web', OLD].map((name) => ({ kind: 'ConfigMap' as const, name, digest: 'a' }));
   const names = { [`ConfigMap/${OLD}`]: refs(OLD, NEW), 'ConfigMap/web': refs(NEW) };
-  const status = { stableRevision: 'r1', revisions: [{ name: 'r1', sources }], memory: { names } };
+  const status = {
+    stableRevision: 'r1',
+    revisions: [{ name: 'r1', sources }],
+    memory: withNames(names),
+  };
   const templates = [...history('a', NEW, OLD), ...history('b', NEW, OLD)];
   assert.deepEqual(followNames({ spec: { sources: [] }, status }, templates), {
     'ConfigMap/web': refs(OLD, NEW),

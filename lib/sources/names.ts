@@ -7,18 +7,19 @@
 
 import type { Memory } from '../../crds/memory.ts';
 import { type Source, type Sourced, sourcesOfPolicy, withoutHash } from '../../crds/source.ts';
+import { readNames } from '../model/source-table.ts';
 import type { Template } from '../workloads/templates.ts';
 
 /**
  * By source, such as `ConfigMap/web`: its objects, such as `ConfigMap/web-7c8d9bk4t2`. The first
  * one is read. A source with only its own name has no entry.
  */
-export type Names = NonNullable<Memory['names']>;
+export type Names = ReturnType<typeof readNames>;
 
 type PolicyWithNames = Sourced & {
   readonly status?:
     | {
-        readonly memory?: Pick<Memory, 'names'> | undefined;
+        readonly memory?: Pick<Memory, 'sources'> | undefined;
         readonly stableRevision?: string | undefined;
       }
     | undefined;
@@ -44,7 +45,7 @@ type Lineage = { readonly objects: readonly [string, ...string[]]; readonly sinc
 export function followNames(policy: PolicyWithNames, templates: readonly Template[]): Names {
   // A policy either lists its sources, or leaves the operator to discover them.
   const hasExplicitSources = policy.spec.sources.length > 0;
-  const before = hasExplicitSources ? {} : (policy.status?.memory?.names ?? {});
+  const before = hasExplicitSources ? {} : readNames(policy.status);
   const sources = sourcesOfPolicy(policy);
   const known = new Set(sources.map(({ kind, name }) => `${kind}/${name}`));
   const lineages = [...Map.groupBy(templates, ({ owner }) => owner?.key).values()].flatMap((own) =>

@@ -4,8 +4,8 @@
  * The webhook may not read Secrets. For those, see lib/workloads/checksums.ts.
  */
 
-import type { RefusedConfigMap } from '../../crds/memory.ts';
 import type { Source } from '../../crds/source.ts';
+import { type PartialRecord, type RefusedContent } from '../model/source-table.ts';
 import {
   containsContent,
   deriveDigestKeys,
@@ -42,25 +42,25 @@ type RefusedEdit = {
 export function listRefusedConfigMaps(
   { sources, names, stable, live, restless }: RefusedEdit,
   keying: Keying,
-): readonly RefusedConfigMap[] {
+): readonly PartialRecord[] {
   const edited = live.filter((it) => !containsContent(stable, it) && !it.isRenewed);
   const isComparable = ({ kind, name }: SourceContent) =>
     kind === 'ConfigMap' && !restless.includes(`ConfigMap ${name}`);
   if (stable === undefined || !edited.every(isComparable)) return [];
   return edited.map((content) => {
     const source = findSource(sources, content);
-    return {
-      source: content.name,
+    const refused = {
       object: objectFor(names, source ?? content),
       ...(source?.keys && { keys: source.keys }),
       digest: digestFiles(content.digest === null ? null : content.files, keying),
     };
+    return [`ConfigMap/${content.name}`, { refused }];
   });
 }
 
 /** A missing object has not changed: tools delete an object to create it again. */
 export function hasChanged(
-  { keys, digest }: RefusedConfigMap,
+  { keys, digest }: RefusedContent,
   object: SourceData | null,
   keying: Keying,
 ): boolean {

@@ -8,11 +8,11 @@
  * content.
  */
 
-import type { RevokedSecret } from '../../crds/memory.ts';
 import { MAX_WATCH_LAG_MS } from '../kube/cache.ts';
 import type { Kube } from '../kube/client.ts';
 import { isKube, KubeError } from '../kube/errors.ts';
 import { createExpiring } from '../limits/limiters.ts';
+import { type RevokedVersion } from '../model/source-table.ts';
 import { Problem } from '../text/problem.ts';
 import { MANAGED_BY, PIN_SUFFIX, shortHash } from '../workloads/pod-marks.ts';
 import { pickBackupLabels } from './backup-labels.ts';
@@ -76,20 +76,19 @@ export type SourceRef = {
   readonly digest?: string | null | undefined;
 };
 
-/** Whether no further pod may get this value of a Secret. */
+/** Whether no further pod may get this version of a source. */
 export function isRevoked(
-  revoked: readonly RevokedSecret[],
+  revoked: readonly RevokedVersion[],
   { kind, name, digest }: SourceRef,
 ): boolean {
-  return kind === 'Secret' && revoked.some((it) => it.name === name && it.digest === digest);
+  return revoked.some(
+    (it) => (it.kind ?? 'Secret') === kind && it.name === name && it.digest === digest,
+  );
 }
 
 /** The value has no copy any more. Only the Secret itself can bring the value back. */
-export function isDropped(
-  revoked: readonly RevokedSecret[] | undefined,
-  source: SourceRef,
-): boolean {
-  return revoked?.some((it) => it.isDropped && isRevoked([it], source)) ?? false;
+export function isDropped(revoked: readonly RevokedVersion[], source: SourceRef): boolean {
+  return revoked.some((it) => it.isDropped && isRevoked([it], source));
 }
 
 /**

@@ -184,7 +184,7 @@ export const SLOT_ANNOTATION = 'fleetreload.dev/slot';
  * value was revoked, and `unwatched` if we could not have noticed a rotation.
  */
 export const LIVE_SECRET_ANNOTATION = 'fleetreload.dev/live-secret';
-/** An annotation with the names of a pod's pinned Secrets: see lib/inject/restored-secrets.ts. */
+/** An annotation that names a pod's pinned Secrets: see operator/webhook/apply-reads.ts. */
 export const PINNED_SECRETS_ANNOTATION = 'fleetreload.dev/pinned-secrets';
 /** An annotation that says why a pod could not be pinned. */
 export const UNPINNABLE_ANNOTATION = 'fleetreload.dev/unpinnable';

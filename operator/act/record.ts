@@ -11,7 +11,6 @@ import { alwaysReplacesPods, hasChosenHandle, isGenerated } from '../../lib/inje
 import { usersOf } from '../../lib/inject/identity.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { isQuarantined } from '../../lib/model/progress.ts';
 import { FINDINGS } from '../../lib/model/public-status.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { earliest, latest } from '../../lib/model/words.ts';
@@ -27,15 +26,13 @@ import { workloadId } from '../../lib/workloads/workload-id.ts';
 import type { Observed } from '../observe/observe.ts';
 import { countJobPods, isTargetPod, whyLeftOut } from '../observe/pods/selected-pods.ts';
 import { sayDifferentVerdicts } from '../observe/policies/other-policies.ts';
-import { listUneditedSecrets } from '../observe/revisions/unedited-secrets.ts';
 import { newestTemplates, templateOfPod } from '../observe/workloads/observe-workloads.ts';
-import { doRenewalsNeedApproval } from '../plan/releases/index.ts';
 import { liveRevision } from '../plan/state/index.ts';
 import { judgeStatus, type StatusInput, whyAllLive } from '../plan/status/index.ts';
 import type { ActContext } from './act-context.ts';
 import { acceptsUndo } from './advised-requests.ts';
 import { findHandleFaults } from './check-handles.ts';
-import { describeRefusedEdit } from './refused-edit.ts';
+import { buildSourceTable, findRefusedChecksums } from './record-sources.ts';
 import { renewHolds } from './renew-holds.ts';
 import { collectNotes } from './rollout-notes.ts';
 
@@ -62,7 +59,6 @@ const COUNTS_INTERVAL_MS: Millis = 10_000;
 const LISTED_MAX = 20;
 const EXEMPTIONS_MAX = 10;
 const TEMPLATES_MAX = 50;
-const STABLE_KEYS_MAX = 200;
 
 /**
  * Writes the plan's progress to the status, if it changed. Throws a KubeError if the spec or the
@@ -145,12 +141,13 @@ function buildMemory(
     context.freezes.get(context.namespace) != null &&
     progress.reasons.some(({ reason }) => reason === 'Frozen');
   return {
-    version: MEMORY_VERSION,
+    // An operator of version 1 can work out the table again, except for the revoked versions.
+    version: observed.revoked.length > 0 ? MEMORY_VERSION : 1,
     ...(situation.blockedWebhookPort !== undefined && { isWebhookBlocked: true }),
     epoch: context.lead.transitions(),
     digestKey: context.revisions.keyFingerprint(policy.metadata.namespace),
     ...(files > FEW_FILES && { files }),
-    names: observed.names,
+    sources: buildSourceTable(observed, progress, context.webhookToken),
     ...(fleet && { fleet }),
     ...collectNotes(observed, progress, context.cache.probeLookups.get(policy.metadata.uid)),
     remarks: [input.otherVerdict, input.unreadEntry].filter((it) => it != null),
@@ -160,15 +157,8 @@ function buildMemory(
     ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
     ...(whyAllLive(input) !== null && { readsLive: true }),
     holds: renewHolds(observed, heldTemplates, context.cache.unmoved.get(policy.metadata.uid)),
-    restless: observed.restless.toSorted(),
-    renewed: renewedSources(observed, progress),
-    uneditedSecrets: listUneditedSecrets(observed, progress),
-    startupSources: observed.startupSources ?? [],
-    revoked: observed.revoked,
-    stableKeys: listStableKeys(observed, progress),
     templates: listKnownTemplates(observed).filter((name) => !untriedTemplates?.includes(name)),
-    ...(progress.live === 'refused' &&
-      describeRefusedEdit(observed, progress, context.webhookToken)),
+    refusedChecksums: findRefusedChecksums(observed, progress),
     otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
     users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
     exemptions: exempted.exemptions.slice(0, EXEMPTIONS_MAX),
@@ -396,24 +386,6 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
 }
 
 /**
- * The sources that machines renew, such as certificates. While no leader answers, new pods read
- * them live (except with `handle.restartOn`), because our copies may expire.
- * The list is empty if the live renewal has failed its rollout, or if renewals need an approval.
- * While the sources cannot be read, the previous list stays.
- */
-function renewedSources(
-  { reading, policy, situation }: Observed,
-  progress: Progress,
-): readonly string[] {
-  const { source } = situation;
-  if (doRenewalsNeedApproval(situation.policy)) return [];
-  if (reading.kind !== 'present') return policy.status?.memory?.renewed ?? [];
-  const isRenewal = source.kind === 'present' && source.isRenewal === true;
-  const isRefused = isRenewal && isQuarantined(progress, reading.revision.name);
-  return isRefused ? [] : (reading.renewed ?? []);
-}
-
-/**
  * The webhook takes any other template for new while no leader answers. That includes an old one
  * without pods, which `helm rollback` may bring back with its config. If there are too many, none
  * is stored: with a partial list, the webhook would mistake the omitted ones for new.
@@ -431,14 +403,4 @@ function listKnownTemplates({ templates, selected, situation }: Observed): reado
 
 function hasPinOrSidecar({ slot, managed, sidecars }: Pod): boolean {
   return slot !== undefined || managed || sidecars !== undefined;
-}
-
-/** The webhook needs the keys of the stable copies for lib/inject/cron-jobs.ts. */
-function listStableKeys({ reading, contents }: Observed, { stable }: Progress): readonly string[] {
-  if (reading.kind === 'present' && reading.revision.name === stable) return [];
-  const sources = contents.find(({ name }) => name === stable)?.sources ?? [];
-  return sources
-    .filter(({ kind }) => kind === 'ConfigMap')
-    .flatMap(({ kind, name, files }) => files.map(({ key }) => `${kind}/${name}/${key}`))
-    .slice(0, STABLE_KEYS_MAX);
 }

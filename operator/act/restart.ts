@@ -5,7 +5,6 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { withoutRenewed } from '../../lib/inject/pin.ts';
 import { MAX_WATCH_LAG_MS } from '../../lib/kube/cache.ts';
 import {
   findByName,
@@ -24,7 +23,7 @@ import type { Pod } from '../../lib/workloads/pods.ts';
 import { matches } from '../../lib/workloads/selector.ts';
 import { ownsPodsDirectly } from '../../lib/workloads/workload-id.ts';
 import type { Observed } from '../observe/observe.ts';
-import { hidesRotations } from '../observe/revisions/unedited-secrets.ts';
+import { choosePins, listUnwatchedSecrets } from '../webhook/apply-reads.ts';
 import type { ActContext } from './act-context.ts';
 
 /** The delay before a failed replacement is retried. No watch reports when it would be admitted. */
@@ -69,7 +68,7 @@ function offerSlots(
     const content = contents.find((it) => it.name === name);
     if (content === undefined) return null;
     const stored = content.sources.filter((source) => !withoutCopy?.has(source));
-    const sources = isRenewalStopped ? withoutRenewed(policy, stored) : stored;
+    const sources = isRenewalStopped ? choosePins(policy, stored).sources : stored;
     return { revision: content.name, sources };
   };
   // A StatefulSet or DaemonSet does not report a refused pod in its status.
@@ -81,9 +80,7 @@ function offerSlots(
     candidate: contentOf(progress.candidate),
     names,
     ...(situation.revoked && { revoked }),
-    ...(hidesRotations(situation.source) && {
-      liveSecrets: policy.status?.memory?.uneditedSecrets,
-    }),
+    ...(hidesRotations(situation.source) && { liveSecrets: listUnwatchedSecrets(policy) }),
     ...(policy.status?.memory?.chosen && { needsSidecar: true }),
     freeSlots: slots,
     ...(mayRefuse && { refusingAt: situation.now }),
@@ -95,6 +92,11 @@ function offerSlots(
       templates.map((template) => [template.name, startsOn.get(template.name) ?? 'waves']),
     ),
   });
+}
+
+/** The sources cannot be read, so nobody would notice that a Secret has changed. */
+function hidesRotations(source: Observed['situation']['source']): boolean {
+  return source.kind === 'held' && ['SourceMissing', 'SourceTooLarge'].includes(source.reason);
 }
 
 function listSlots(pods: readonly Pod[]): ReadonlySet<string> {

@@ -156,7 +156,7 @@ test('the webhook learns which checksums are no sign of a later edit', async () 
 });
 
 test('the webhook learns which content of the ConfigMap was refused', async () => {
-  const refused = (await playRelease({})).memory?.refusedConfigMaps ?? [];
+  const refused = (await playRelease({})).memory?.sources?.flatMap((it) => it.refused ?? []) ?? [];
   const keying = { namespace: 'shop', token: 'token' };
   const findRefused = ({ sources }: typeof r1) => {
     const object = configMap.bodyOf(sources[0]?.files ?? []) as never;

@@ -5,6 +5,8 @@ import { test } from 'node:test';
 import { Handle } from '../../crds/handles/handle.ts';
 import { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
+import { findRecord, listRevoked } from '../../lib/model/source-table.ts';
+import { withUnedited } from '../../lib/model/testing/records.ts';
 import { rememberedIn, revisionInStatus } from '../../lib/policy/policy-status.ts';
 import type { RevisionContent } from '../../lib/sources/content.ts';
 import type { StableOwner } from '../../lib/sources/stable.ts';
@@ -75,7 +77,7 @@ test('while the sources differ from stable, the status lists the keys of stable'
   const { reconcileOnce, status: recorded } = setUp({ ...REVERTED, spec, status }, { sources });
   await reconcileOnce();
   const key = r2.sources[0]?.files[0]?.key;
-  assert.deepEqual(recorded()?.memory?.stableKeys, [`ConfigMap/web/${key}`]);
+  assert.deepEqual(findRecord(recorded(), 'ConfigMap/web')?.stableKeys, [key]);
 });
 
 /**
@@ -645,14 +647,14 @@ for (const [recorded, revokedCount] of [
     );
     await reconcileOnce();
     assert.equal(status()?.stableRevision, stored.content.name);
-    assert.equal(status()?.memory?.revoked?.length ?? 0, revokedCount);
+    assert.equal(listRevoked(status()).length, revokedCount);
   });
 
 for (const reason of ['SourceMissing', 'SourceTooLarge'] as const)
   test(`new pods read an unedited Secret itself while the policy has ${reason}`, async () => {
     const offers: Offer[] = [];
     const paused = aPausedPolicy({ restart: {} }, r1);
-    const status = { ...paused.status, memory: { version: 1, uneditedSecrets: ['db'] } };
+    const status = { ...paused.status, memory: withUnedited('db', 'a'.repeat(16)) };
     const reading = { kind: 'held', reason, message: 'ConfigMap web', observed: [] };
     await setUp(ReloadPolicy.parse({ ...paused, status }), {
       slots: { offer: (_: string, offer: Offer) => offers.push(offer), hold() {} },

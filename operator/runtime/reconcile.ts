@@ -135,5 +135,5 @@ function hasFreeEdit({ observed, planned }: Proposal): boolean {
   const sourceRevision = liveRevision(observed.situation.source);
   if (sourceRevision === null || sourceRevision === observed.policy.status?.sourceRevision)
     return false;
-  return planned.progress.live === 'free';
+  return (planned.progress.edit?.verdict ?? 'free') === 'free';
 }

@@ -9,7 +9,6 @@ import { MESSAGE_MAX, timeOf } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type ReloadPolicyStatus, stableIn } from '../../crds/reload-policy-status.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
-import { withoutRenewed } from '../../lib/inject/pin.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
 import { toPublicReason } from '../../lib/model/public-status.ts';
 import type { Millis } from '../../lib/model/situation.ts';
@@ -19,6 +18,7 @@ import { cut } from '../../lib/text/cut.ts';
 import type { SecretsUnknownError } from '../observe/installation/rights.ts';
 import { selectedPods, sidecarsIn } from '../observe/pods/selected-pods.ts';
 import { SWITCHED_OFF } from '../report/metrics/policy-metrics.ts';
+import { choosePins } from '../webhook/apply-reads.ts';
 import type { Offer } from '../webhook/slots/offer.ts';
 import type { Context } from './context.ts';
 
@@ -95,16 +95,11 @@ async function writeFault(
  */
 function stableOffer(policy: ReloadPolicy): Offer {
   const stable = hasReason(policy, 'RevisionGone') ? undefined : stableIn(policy.status);
-  const { names = {}, revoked, uneditedSecrets } = policy.status?.memory ?? {};
+  const { sources, ...pins } = choosePins(policy, stable?.sources ?? []);
   return {
-    stable:
-      stable === undefined
-        ? null
-        : { revision: stable.name, sources: withoutRenewed(policy, stable.sources) },
+    ...pins,
+    stable: stable === undefined ? null : { revision: stable.name, sources },
     candidate: null,
-    names,
-    ...(revoked && { revoked }),
-    ...(uneditedSecrets && { liveSecrets: uneditedSecrets }),
     freeSlots: 0,
     seen: new Set(),
     templates: new Map(),

@@ -11,6 +11,8 @@ import { sourcesOf } from '../../crds/source.ts';
 import { injectEach } from '../../lib/inject/inject.ts';
 import { answerIn, aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
+import { joinRecords } from '../../lib/model/source-table.ts';
+import { withVerdict } from '../../lib/model/testing/records.ts';
 import { turnedClock } from '../../lib/process/testing/turned-clock.ts';
 import type { SourceContent } from '../../lib/sources/content.ts';
 import { listRefusedConfigMaps } from '../../lib/sources/refused-config-maps.ts';
@@ -56,10 +58,9 @@ function aRefusingPolicy(options: Objects = {}): ReloadPolicy {
     sourceRevision: 'r2',
     revisions: [{ name: 'r1', sources: revision }],
     memory: {
-      progress: { live: 'refused' as const },
+      progress: withVerdict('refused'),
       templates: ['web-old'],
-      stableKeys: ['ConfigMap/web/conf'],
-      refusedConfigMaps,
+      sources: joinRecords([['ConfigMap/web', { stableKeys: ['conf'] }], ...refusedConfigMaps]),
       ...memory,
     },
   };
@@ -150,7 +151,7 @@ test('a pod that we would never replace gets the fix, whatever its template', as
 });
 
 test('an edit that is held stays out, although it has changed', async () => {
-  const policy = aRefusingPolicy({ memory: { progress: { live: 'held' } } });
+  const policy = aRefusingPolicy({ memory: { progress: withVerdict('held') } });
   assert.equal(await objectRead(policy, { web: FIX }), STABLE);
 });
 

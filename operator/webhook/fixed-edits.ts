@@ -5,20 +5,20 @@
  */
 
 import { hash } from 'node:crypto';
-import type { RefusedConfigMap } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { withoutHash } from '../../crds/source.ts';
 import { hasRefusedEdit, identify, policiesSelecting } from '../../lib/inject/claim.ts';
-import { pinCronJobPod } from '../../lib/inject/cron-jobs.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { createLimiter, createReadCache } from '../../lib/limits/limiters.ts';
+import { listRecords, type RefusedContent } from '../../lib/model/source-table.ts';
 import type { Clock } from '../../lib/process/process.ts';
 import { hasChanged } from '../../lib/sources/refused-config-maps.ts';
 import { type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
 import { type PodManifest, referencesIn } from '../../lib/workloads/pod-spec.ts';
 import { templateOf } from '../../lib/workloads/templates.ts';
+import { findStart } from './apply-reads.ts';
 import { awaitUntil } from './await-until.ts';
-import { chooseStart } from './pinning.ts';
+import { pinCronJobPod } from './cron-jobs.ts';
 
 /**
  * Returns the policies for one review. A policy whose refused ConfigMaps have all changed is
@@ -40,6 +40,8 @@ type FixOptions = {
   readonly token: () => string | null;
   readonly clock: Pick<Clock, 'now' | 'after'>;
 };
+
+type RefusedConfigMap = RefusedContent & { readonly source: string };
 
 type Search = {
   readonly namespace: string;
@@ -108,12 +110,14 @@ function findRefusing(
   const refusing = policies.filter((it) => hasRefusedEdit(it) && listRefused(it).length > 0);
   if (refusing.length === 0 || pinCronJobPod(pod, refusing, now) !== null) return refusing;
   return policiesSelecting(identify(pod.metadata), refusing).filter(
-    (it) => chooseStart(asFree(it), pod) === 'live' && chooseStart(it, pod) !== 'live',
+    (it) => findStart(asFree(it), pod) === 'live' && findStart(it, pod) !== 'live',
   );
 }
 
 function listRefused({ status }: ReloadPolicy): readonly RefusedConfigMap[] {
-  return status?.memory?.refusedConfigMaps ?? [];
+  return listRecords(status).flatMap(({ source, refused }) =>
+    refused ? { source, ...refused } : [],
+  );
 }
 
 /** With kustomize, the fix is a new object, which only the pod names. */
@@ -122,13 +126,17 @@ function indexObjects({ spec }: PodManifest): (entry: RefusedConfigMap) => Refus
   const bySource = Map.groupBy(references, withoutHash);
   return (entry) => {
     if (references.has(`ConfigMap/${entry.object}`)) return entry;
-    const [renamed] = bySource.get(`ConfigMap/${entry.source}`) ?? [];
+    const [renamed] = bySource.get(entry.source) ?? [];
     return { ...entry, object: renamed?.split('/')[1] ?? entry.object };
   };
 }
 
 function asFree(policy: ReloadPolicy): ReloadPolicy {
   const memory = policy.status?.memory;
-  const progress = { ...memory?.progress, live: 'free' as const };
+  const edit = memory?.progress?.edit;
+  const progress = {
+    ...memory?.progress,
+    edit: edit ? { ...edit, verdict: 'free' as const } : null,
+  };
   return { ...policy, status: { ...policy.status, memory: { ...memory, progress } } };
 }

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
+import { withRevoked, withUnedited, withVerdict } from '../../lib/model/testing/records.ts';
 import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { createPinning } from './pinning.ts';
 import type { SlotQuestion } from './slots/ask-slot.ts';
@@ -91,8 +92,8 @@ test('a new template reads the sources if the leader says that a free edit follo
   const held = {
     ...status,
     sourceRevision: 'r2',
-    reasons: [{ reason: 'AwaitingApproval' as const }],
-    memory: { templates: ['web-old'] },
+    rollout: 1,
+    memory: { templates: ['web-old'], progress: withVerdict('held') },
   };
   const kindOf = async (answer: 'away' | 'freeEdit', hash: string) => {
     const ownerReferences = [{ kind: 'ReplicaSet', name: `web-${hash}`, controller: true }];
@@ -222,7 +223,7 @@ for (const hasLeader of [true, false])
     const status = {
       stableRevision: 'r2',
       revisions: [{ name: 'r2', sources }],
-      memory: { revoked },
+      memory: withRevoked(revoked[0] ?? assert.fail()),
     };
     const spec = { containers: [{ name: 'app', envFrom: [{ secretRef: { name: 'db' } }] }] };
     const result = await pin({ policy: { ...policy, status }, pod: { spec }, dryRun: false });
@@ -245,10 +246,10 @@ test('a pod of an old template gets the present object of a renamed Secret whose
   assert.deepEqual(result.pod.spec, specWith('db-new'));
 });
 
-for (const [hasLeader, uneditedSecrets, expected, why] of [
-  [false, ['db'], 'db', 'no leader would notice a rotation'],
-  [false, [], 'db-aaaaaaaaaaaaaaaa', 'its edit was refused, is held or is being tried'],
-  [true, ['db'], 'db-aaaaaaaaaaaaaaaa', 'a leader answers'],
+for (const [hasLeader, isUnedited, expected, why] of [
+  [false, true, 'db', 'no leader would notice a rotation'],
+  [false, false, 'db-aaaaaaaaaaaaaaaa', 'its edit was refused, is held or is being tried'],
+  [true, true, 'db-aaaaaaaaaaaaaaaa', 'a leader answers'],
 ] as const)
   test(`a new pod reads Secret ${expected} if ${why}`, async () => {
     const sources = [
@@ -260,7 +261,11 @@ for (const [hasLeader, uneditedSecrets, expected, why] of [
       newSlot: () => R2.slot,
     });
     const revisions = [{ name: 'r2', sources: [...sources] }];
-    const status = { stableRevision: 'r2', revisions, memory: { uneditedSecrets } };
+    const status = {
+      stableRevision: 'r2',
+      revisions,
+      memory: isUnedited ? withUnedited('db', sources[0].digest) : {},
+    };
     const reading = (secret: string, configMap: string) => ({
       containers: [
         {

@@ -6,23 +6,20 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
-import { hasReason, keepsLiveOut } from '../../lib/inject/claim.ts';
+import { hasReason } from '../../lib/inject/claim.ts';
 import { exemptedBy } from '../../lib/inject/eligibility.ts';
 import {
   checkPinnable,
   type PinOptions,
   pinPod,
   REVISION_ANNOTATION,
-  withoutRenewed,
 } from '../../lib/inject/pin.ts';
-import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
-import { progressOf } from '../../lib/policy/policy-status.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { withoutAdditions } from '../../lib/workloads/pod-additions.ts';
 import { controllerUid, SLOT_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import { type PodManifest, referencesIn } from '../../lib/workloads/pod-spec.ts';
 import { templateOf } from '../../lib/workloads/templates.ts';
-import { startWithoutLeader } from '../plan/releases/index.ts';
+import { choosePins, findStart, listUnwatchedSecrets, withoutRestoredPins } from './apply-reads.ts';
 import {
   ANSWER_MS,
   type AskSlot,
@@ -88,8 +85,8 @@ export function createPinning(options: PinningOptions): (request: PinRequest) =>
     // A pod that would get stable anyway need not wait for the next leader.
     const needsLeader =
       policy.status?.candidateRevision !== undefined ||
-      hasUneditedSecret(policy) ||
-      chooseStart(policy, pod) !== 'stable';
+      listUnwatchedSecrets(policy).length > 0 ||
+      findStart(policy, pod) !== 'stable';
     const answer = await options.askSlot(questionFor(request), needsLeader && !dryRun);
     // With a pin and no sidecar, a pod that holds state would get no edit.
     if (typeof answer === 'object' && answer?.needsSidecar && restartOn === undefined)
@@ -98,7 +95,9 @@ export function createPinning(options: PinningOptions): (request: PinRequest) =>
     if (grant instanceof Problem) return { kind: 'none', message: grant.message };
     if (grant === null)
       return { kind: 'none', message: `policy ${policy.metadata.name} has no stable revision yet` };
-    const pinnedPod = pinForPolicy(policy, pod, grant);
+    // A restored pod may have the pin of a Secret that the grant leaves out.
+    const unpinned = restartOn === undefined ? withoutRestoredPins(pod, []) : pod;
+    const pinnedPod = pinForPolicy(policy, unpinned, grant);
     return pinnedPod === null
       ? { kind: 'none', message: 'the pod reads no source of its policy' }
       : { kind: 'pinned', pod: pinnedPod };
@@ -178,42 +177,13 @@ function grantFrom(
   if (hasReason(policy, 'RevisionGone')) return null;
   // With sidecars, the status also lists the sources whose copy is missing or forged.
   if (policy.spec.handle.restartOn && hasReason(policy, 'RevisionNotKept')) return null;
-  const { names, revoked, uneditedSecrets } = status?.memory ?? {};
-  const start = chooseStart(policy, pod);
+  const start = findStart(policy, pod);
   // For example, the status says that r2 is refused, and web-config has r3 by now. A new template
   // may then read web-config, but it must not get r2.
-  if (chooseStart(policy, pod, answer === FREE_EDIT) === 'live')
+  if (findStart(policy, pod, { hasFreeEdit: answer === FREE_EDIT }) === 'live')
     return new Problem('no leader answers, so this pod reads the live objects');
   const name = start === 'stable' ? status?.stableRevision : status?.candidateRevision;
   const revision = status?.revisions?.find((it) => it.name === name);
   if (revision === undefined) return null;
-  return {
-    revision: revision.name,
-    sources: withoutRenewed(policy, revision.sources),
-    revoked,
-    liveSecrets: uneditedSecrets,
-    slot: newSlot(),
-    names,
-  };
-}
-
-export function hasUneditedSecret({ status }: ReloadPolicy): boolean {
-  return (status?.memory?.uneditedSecrets ?? []).length > 0;
-}
-
-/** The content that a new pod gets if no leader answers. */
-export function chooseStart(
-  policy: ReloadPolicy,
-  { metadata = {} }: PodManifest,
-  hasFreeEdit = false,
-) {
-  const { status, spec } = policy;
-  const known = {
-    progress: progressOf(status) ?? INITIAL_PROGRESS,
-    isLiveKeptOut: !hasFreeEdit && keepsLiveOut(policy, metadata.annotations),
-    isNeverReplaced: status?.memory?.harm !== undefined,
-    hasSidecar: spec.handle.restartOn !== undefined,
-    templates: status?.memory?.templates,
-  };
-  return startWithoutLeader(known, templateOf(metadata));
+  return { ...choosePins(policy, revision.sources), revision: revision.name, slot: newSlot() };
 }

@@ -7,6 +7,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { pinPod } from '../../lib/inject/pin.ts';
 import { answerIn, aReview } from '../../lib/inject/testing/a-review.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
+import { withRevoked, withUnedited } from '../../lib/model/testing/records.ts';
 import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { createWebhook } from './webhook.ts';
 
@@ -54,8 +55,8 @@ test("a restored pod reads the user's Secret, keeps its other pins, and is marke
 
 for (const [policy, expected, when] of [
   [aStablePolicy(NEW), 'db', 'a newer value is stable'],
-  [aStablePolicy(OLD, { revoked: [{ name: 'db', digest: OLD }] }), 'db', 'its value is revoked'],
-  [aStablePolicy(OLD, { uneditedSecrets: ['db'] }), 'db', 'a rotation may have gone unnoticed'],
+  [aStablePolicy(OLD, withRevoked({ name: 'db', digest: OLD })), 'db', 'its value is revoked'],
+  [aStablePolicy(OLD, withUnedited('db', OLD)), 'db', 'a rotation may have gone unnoticed'],
   [aStablePolicy(OLD), `db-${OLD}`, 'the Secret has a refused edit'],
 ] as const)
   test(`a restored pod reads ${expected} if ${when}`, async () => {

@@ -295,28 +295,6 @@ for (const [status, expected, when] of [
     assert.deepEqual(patch, expected ? [{ op: 'replace', path, value: expected }] : null);
   });
 
-for (const [leader, expected] of [
-  ['away', 'db'],
-  [new Set<string>(), 'db-stable'],
-] as const)
-  test(`a written policy's sidecar starts on ${expected} if the leader is ${leader === 'away' ? 'away' : 'there'}`, async () => {
-    const written = aPolicy({ sources: [{ secret: { name: 'db' } }], handle: { fileWatch: {} } });
-    const policy = { ...written, status: { memory: { uneditedSecrets: ['db'] } } };
-    const volumes = [{ name: 'bootstrap', secret: { secretName: 'db-stable' } }];
-    const pod = { ...aPod, spec: { ...aPod.spec, volumes } };
-    const answer = createWebhook({
-      inject: () => [{ kind: 'injected', policy: policy.metadata.name, pod }],
-      policiesFor: async () => [policy],
-      pin: () => assert.fail('the policy pins no pod'),
-      askFailing: async () => leader,
-      onAnswer: () => {},
-      log: { info() {}, warn() {}, error: assert.fail } as never,
-      now: () => 0,
-    });
-    const { patch } = answerIn((await answer(aReview())).body);
-    assert.match(JSON.stringify(patch), new RegExp(`"secretName":"${expected}"`));
-  });
-
 for (const [tries, expected, when] of [
   [2, 'injected', 'the watch shows that handle in time'],
   [Infinity, 'none', 'the watch stays behind'],

@@ -18,15 +18,9 @@ import {
   policiesSelecting,
   replacingPolicy,
 } from '../../lib/inject/claim.ts';
-import { pinCronJobPod } from '../../lib/inject/cron-jobs.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
 import { hasInjectedSidecar, hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
-import { withoutLiveStart } from '../../lib/inject/live-volumes.ts';
-import { REVISION_ANNOTATION, withLiveBootstrap } from '../../lib/inject/pin.ts';
-import {
-  withoutRestoredBootstrap,
-  withoutRestoredPins,
-} from '../../lib/inject/restored-secrets.ts';
+import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { cut } from '../../lib/text/cut.ts';
 import { escaped, firstLine } from '../../lib/text/one-line.ts';
@@ -47,11 +41,19 @@ import {
   patchOf,
   type ReviewReply,
 } from './admission-review.ts';
+import {
+  findStart,
+  listUnwatchedSecrets,
+  withBootstrapSecrets,
+  withLiveStart,
+  withoutRestoredPins,
+} from './apply-reads.ts';
 import type { AwaitsAutoscaler } from './await-autoscaler.ts';
+import { pinCronJobPod } from './cron-jobs.ts';
 import type { BeginDeferral } from './defer-pods.ts';
 import type { FindPolicies } from './find-policies.ts';
 import type { NoticeFixes } from './fixed-edits.ts';
-import { chooseStart, hasUneditedSecret, type Pinning, type PinRequest } from './pinning.ts';
+import { type Pinning, type PinRequest } from './pinning.ts';
 import type { RefusalGuard } from './refused-pods.ts';
 import type { AskFailing } from './slots/ask-slot.ts';
 
@@ -242,31 +244,42 @@ async function reviewPod(
     it.kind === 'none' ? [] : toResult(it.policy, it, 'sidecar'),
   );
   const results = [...pinResults, ...sidecarResults];
-  if (results.length === 0) {
-    // In a first review, only a restored pod has our sidecar already.
-    const pod = timing.isRepeat ? newPod : withoutLiveStart(newPod);
-    return answerWithoutPolicy(review, withoutRestoredSecrets(pod, policies, timing), injections);
-  }
-  const admitted =
-    pinning?.kind === 'pinned'
-      ? pinning.pod
-      : await withRotatedSecrets(
-          withoutRestoredSecrets(withSidecars, policies, timing),
-          injections,
-          policies,
-          options,
-        );
+  const isPinned = pinning?.kind === 'pinned';
+  const admitted = await applyReads(
+    isPinned ? pinning.pod : withSidecars,
+    policies,
+    { ...timing, isPinned, wasUntouched: results.length === 0 },
+    options,
+  );
+  if (results.length === 0) return answerWithoutPolicy(review, admitted, injections);
   const pod = annotateRefusals(admitted, results.filter(isRefusal), policies);
   return answerWithResults(review, pod, results, pinning);
 }
 
-function withoutRestoredSecrets(
+/** Writes what the pod reads beside its new pins: see apply-reads.ts. */
+async function applyReads(
   pod: PodManifest,
   policies: readonly ReloadPolicy[],
-  { isRepeat }: ReviewTiming,
-): PodManifest {
-  // The first review may have pinned the pod, for a policy that the watch does not show yet.
-  return withoutRestoredBootstrap(isRepeat ? pod : withoutRestoredPins(pod, policies), policies);
+  {
+    isRepeat,
+    isPinned,
+    wasUntouched,
+  }: Readonly<Record<'isRepeat' | 'isPinned' | 'wasUntouched', boolean>>,
+  { askFailing }: ReviewOptions,
+): Promise<PodManifest> {
+  // The first review may have known a policy that the watch does not show yet.
+  if (isRepeat && wasUntouched) return pod;
+  const selecting = policiesSelecting(identify(pod.metadata), policies);
+  const told = withLiveStart(
+    pod,
+    selecting.find((it) => hasChosenHandle(it) && !alwaysReplacesPods(it)),
+  );
+  if (isPinned) return told;
+  const mayMissRotation = (it: ReloadPolicy) =>
+    !hasChosenHandle(it) && hasSidecarOf(it, pod) && listUnwatchedSecrets(it).length > 0;
+  const isLeaderAway = selecting.some(mayMissRotation) && (await askFailing?.()) === 'away';
+  const unpinned = isRepeat ? told : withoutRestoredPins(told, policies);
+  return withBootstrapSecrets(unpinned, { policies, selecting, isLeaderAway });
 }
 
 async function mustAwaitAutoscaler(
@@ -291,29 +304,11 @@ async function withoutLeaderless(
   { askFailing }: ReviewOptions,
 ): Promise<readonly ReloadPolicy[]> {
   const needsLeader = (policy: ReloadPolicy) =>
-    !alwaysReplacesPods(policy) && !hasChosenHandle(policy) && chooseStart(policy, pod) === 'live';
+    !alwaysReplacesPods(policy) && !hasChosenHandle(policy) && findStart(policy, pod) === 'live';
   const selecting = policiesSelecting(identify(pod.metadata), policies);
   const affected = selecting.filter(needsLeader);
   const isAway = affected.length > 0 && (await askFailing?.()) === 'away';
   return isAway ? policies.filter((it) => !affected.includes(it)) : policies;
-}
-
-/**
- * Without a leader, `<source>-stable` may have a Secret's old value. A generated policy's sidecar
- * mounts the live sources anyway.
- */
-async function withRotatedSecrets(
-  pod: PodManifest,
-  injections: readonly Injection[],
-  policies: readonly ReloadPolicy[],
-  { askFailing }: ReviewOptions,
-): Promise<PodManifest> {
-  const injected = injections.flatMap((it) => (it.kind === 'injected' ? it.policy : []));
-  const affected = policies.filter(
-    (it) => injected.includes(it.metadata.name) && !hasChosenHandle(it) && hasUneditedSecret(it),
-  );
-  const isAway = affected.length > 0 && (await askFailing?.()) === 'away';
-  return isAway ? affected.reduce(withLiveBootstrap, pod) : pod;
 }
 
 function answerWithoutPolicy(

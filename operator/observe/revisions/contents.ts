@@ -7,6 +7,7 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Revision } from '../../../lib/model/situation.ts';
+import { listRevoked } from '../../../lib/model/source-table.ts';
 import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import { containsContent, type RevisionContent, revisionOf } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
@@ -57,7 +58,7 @@ export async function loadContents(
   // not begin.
   // A dropped value leaves our memory, too.
   const hasDroppedValue = ({ sources }: RevisionContent) =>
-    sources.some((it) => isDropped(status?.memory?.revoked, it));
+    sources.some((it) => isDropped(listRevoked(status), it));
   const toCache = contents
     .filter((it) => !hasDroppedValue(it))
     .filter((it) =>
@@ -196,7 +197,7 @@ async function loadCopies(
   live: RevisionContent | undefined,
   { revisions }: ObserveContext,
 ): Promise<RevisionContent | Problem> {
-  const withCopy = sources.filter((it) => !isDropped(status?.memory?.revoked, it));
+  const withCopy = sources.filter((it) => !isDropped(listRevoked(status), it));
   const loaded = await revisions.load(metadata.namespace, withCopy);
   if (loaded instanceof Problem || withCopy.length === sources.length) return loaded;
   const known = [...loaded.sources, ...(live?.sources ?? [])];

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Memory } from '../../../crds/memory.ts';
 import { aPolicy } from '../../../lib/inject/testing/shapes.ts';
+import { withRevoked } from '../../../lib/model/testing/records.ts';
 import { revisionInStatus } from '../../../lib/policy/policy-status.ts';
 import { withStableSecrets } from '../../../lib/policy/undo-target.ts';
 import { revisionOf } from '../../../lib/sources/content.ts';
@@ -42,8 +43,8 @@ const policyWith = (memory: Memory = {}, spec = {}) => ({
 const naming = (object: string) => [{ kind: 'Secret', name: 'web', object } as const];
 const URGENT = reading('new', 'mark');
 const APPROVAL = { waves: [{ upTo: 1 }, { upTo: '100%', approval: 'Required' }] };
-const afterDeletion = policyWith({ revoked: [DELETED] });
-const afterUrgentEdit = policyWith({ revoked: [REVOKED] });
+const afterDeletion = policyWith(withRevoked(DELETED));
+const afterUrgentEdit = policyWith(withRevoked(REVOKED));
 
 const CASES: readonly (readonly [Partial<RevocationInput>, object | null, string])[] = [
   [{}, null, 'an ordinary edit'],
@@ -52,12 +53,12 @@ const CASES: readonly (readonly [Partial<RevocationInput>, object | null, string
   [{ read: MISSING, pods: [WAITING] }, DROPPED, 'a deletion and the end of its last pod'],
   [{ read: MISSING, pods: [aPod({ managed: true })] }, DELETED, 'a deletion beside a sidecar'],
   [
-    { policy: policyWith({ revoked: [DROPPED] }), named: naming('web-2') },
+    { policy: policyWith(withRevoked(DROPPED)), named: naming('web-2') },
     DROPPED,
     'the end of its copy and a rename',
   ],
   [
-    { policy: policyWith({ revoked: [DROPPED] }), read: reading('old') },
+    { policy: policyWith(withRevoked(DROPPED)), read: reading('old') },
     null,
     'the end of its copy and the same value',
   ],

@@ -1,8 +1,8 @@
-/** Collects the facts about old values of Secrets. plan/releases/revocation.ts judges them. */
+/** Collects the facts about old values of Secrets. plan/sources/revocation.ts judges them. */
 
-import type { RevokedSecret } from '../../../crds/memory.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Progress, Revision, Situation } from '../../../lib/model/situation.ts';
+import { listRevoked, type RevokedVersion } from '../../../lib/model/source-table.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 import {
   containsContent,
@@ -19,9 +19,8 @@ import {
 } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
-import { judgeOldSecret, type OldSecret } from '../../plan/releases/index.ts';
+import { judgeOldSecret, type OldSecret } from '../../plan/sources/index.ts';
 import { findUrgentMarks } from '../sources/edits.ts';
-import { isSourceMissing } from './unedited-secrets.ts';
 
 type NamedSources = { readonly name: Revision; readonly sources: readonly SourceRef[] };
 
@@ -41,14 +40,14 @@ export type RevocationInput = {
 };
 
 /** The revoked values that stable or the candidate still has. */
-export function findRevoked(input: RevocationInput): readonly RevokedSecret[] {
+export function findRevoked(input: RevocationInput): readonly RevokedVersion[] {
   const { policy, named, restored } = input;
   const inUse = (policy.status?.revisions ?? []).flatMap(({ sources }) => sources);
   const urgency = {
     needsApproval: policy.spec.waves.some(({ approval }) => approval === 'Required'),
     isExplicitlyAllowed: policy.spec.urgentEdits === 'Allow',
   };
-  const revoked: RevokedSecret[] = [];
+  const revoked: RevokedVersion[] = [];
   for (const source of [...restored, ...inUse]) {
     const { kind, name, digest } = source;
     if (kind !== 'Secret' || digest == null || isRevoked(revoked, source)) continue;
@@ -57,7 +56,7 @@ export function findRevoked(input: RevocationInput): readonly RevokedSecret[] {
     if (verdict === 'valid') continue;
     const deletion = verdict === 'whileNamed' && { deleted: object };
     const isGone =
-      isDropped(policy.status?.memory?.revoked, source) || isUnusedAndMissing(source, input);
+      isDropped(listRevoked(policy.status), source) || isUnusedAndMissing(source, input);
     revoked.push({ name, digest, ...(isGone ? { isDropped: true } : deletion) });
   }
   return revoked;
@@ -70,7 +69,8 @@ function isUnusedAndMissing(source: SourceRef, { read, pods }: RevocationInput):
   const mayHaveValue = ({ phase, refersTo = [], managed, sidecars }: Pod) =>
     phase !== 'ended' &&
     (refersTo.includes(copy) || (phase === 'Running' && (managed || sidecars !== undefined)));
-  return isSourceMissing(read) && !pods.some(mayHaveValue);
+  const isSourceMissing = read.kind === 'held' && read.reason === 'SourceMissing';
+  return isSourceMissing && !pods.some(mayHaveValue);
 }
 
 /** `object` is the name by which the newest pod template refers to the Secret, if it does. */
@@ -79,8 +79,8 @@ function describeOldSecret(
   object: string | undefined,
   { policy, read, restored, isUrgencyBanned }: RevocationInput,
 ): OldSecret {
-  const { memory, observedSources = [] } = policy.status ?? {};
-  const recorded = memory?.revoked?.find((it) => isRevoked([it], source));
+  const { observedSources = [] } = policy.status ?? {};
+  const recorded = listRevoked(policy.status).find((it) => isRevoked([it], source));
   const live = read.kind === 'present' ? read.revision.sources : [];
   const isAmong = (objects: readonly SourceRef[]) =>
     objects.some(({ kind, name }) => kind === 'Secret' && name === object);
@@ -103,7 +103,7 @@ function hasUrgentEdit(source: SourceRef, policy: ReloadPolicy, read: Reading): 
 
 /** Converts the revoked values for the planner. */
 export function describeRevoked(
-  revoked: readonly RevokedSecret[],
+  revoked: readonly RevokedVersion[],
   revisions: readonly NamedSources[],
 ): Pick<Situation, 'revoked'> {
   if (revoked.length === 0) return {};

@@ -6,6 +6,7 @@
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Millis, Progress, Situation } from '../../../lib/model/situation.ts';
+import { listRecords } from '../../../lib/model/source-table.ts';
 import type { SourceContent } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import { type Burst, burstOf } from '../../plan/holds/index.ts';
@@ -55,7 +56,11 @@ export function restlessSources(
   const overLimit = { digest: null, times: Array<Millis>(MAX_PER_HOUR + 1).fill(now) };
   const before: Changes =
     changesByPolicy.get(uid) ??
-    new Map((status?.memory?.restless ?? []).map((source) => [source, overLimit]));
+    new Map(
+      listRecords(status)
+        .filter((it) => it.isRestless)
+        .map((it) => [it.source.replace('/', ' '), overLimit]),
+    );
   const changes =
     reading.kind === 'present' ? changesOf(before, reading.revision.sources, now) : before;
   changesByPolicy.set(uid, changes);

@@ -25,7 +25,10 @@ function setUp(live: string, restartedAt: string | undefined, seesSecrets: boole
   const discovery = createDiscovery({ get } as Pick<Kube, 'get'>, () => '7', {
     secrets: () => seesSecrets,
   });
-  const policy = { metadata: { namespace: 'shop' }, status: { memory: { progress: { live } } } };
+  const policy = {
+    metadata: { namespace: 'shop' },
+    status: { memory: { progress: { edit: { verdict: live } } } },
+  };
   const usages = { 'ConfigMap/web': '', 'Secret/db': '' };
   const template = { owner: workloadId('Deployment', 'web'), number: 2, restartedAt, usages };
   const observe = () =>

@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../../lib/inject/testing/shapes.ts';
+import { withNames } from '../../../lib/model/testing/records.ts';
 import { stripTemplate } from '../../../lib/workloads/templates.ts';
 import { type WorkloadId, workloadId } from '../../../lib/workloads/workload-id.ts';
 import type { ObserveContext } from '../observe-context.ts';
@@ -47,12 +48,10 @@ async function list({ templates, pods, stable, object, splitObject }: Cluster) {
   const status = {
     stableRevision: 'r1',
     revisions: [{ name: 'r1', sources }],
-    memory: {
-      names: {
-        'ConfigMap/web': [`ConfigMap/${object}`],
-        ...(splitObject && { [`ConfigMap/${NEW}`]: [`ConfigMap/${splitObject}`] }),
-      },
-    },
+    memory: withNames({
+      'ConfigMap/web': [`ConfigMap/${object}`],
+      ...(splitObject && { [`ConfigMap/${NEW}`]: [`ConfigMap/${splitObject}`] }),
+    }),
   };
   const targets = { selector: { matchLabels: { app: 'web' } } };
   const policy = { ...aPolicy({ sources: [], targets, handle: { restart: {} } }), status };

@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sourcesOf } from '../../../crds/source.ts';
 import type { Millis } from '../../../lib/model/situation.ts';
+import { readNames } from '../../../lib/model/source-table.ts';
 import {
   findSplits,
   followNames,
@@ -103,7 +104,7 @@ export async function readLiveContent(
  */
 function needsFreshRead({ policy, workloads, names }: Listed, now: Millis): boolean {
   const hasNewWorkload = workloads.succession.newWorkload !== undefined;
-  const hasRenamedSource = !isDeepStrictEqual(names, policy.status?.memory?.names ?? {});
+  const hasRenamedSource = !isDeepStrictEqual(names, readNames(policy.status));
   const hasFreshTemplate = workloads.owners
     .filter(isChangingTemplate)
     .some(({ templates: [newest] }) => now < (newest?.since ?? 0) + FRESH_MS);

@@ -4,8 +4,8 @@
  * - No wave tries an edit of a mounted source. That is news, unless the user has chosen Live.
  */
 
-import type { StartupSource } from '../../../crds/memory.ts';
 import { parseSourceKey, SOURCES_MAX } from '../../../crds/source.ts';
+import { listStartupSources, type StartupSource } from '../../../lib/model/source-table.ts';
 import { sourceFor } from '../../../lib/sources/names.ts';
 import { shortHash } from '../../../lib/workloads/pod-marks.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
@@ -30,7 +30,7 @@ export async function observeStartupSources(
   const pods = live.length === 0 ? [] : workloads.selected.filter(isTargetPod);
   const found: StartupSource[] = [];
   for (const { source, reason } of live.slice(0, SOURCES_MAX)) {
-    const before = policy.status?.memory?.startupSources?.find((it) => it.source === source);
+    const before = listStartupSources(policy.status).find((it) => it.source === source);
     const atStart = pods.filter(({ startsOn }) => startsOn?.includes(source));
     const isMounted = atStart.length === 0;
     // A source that keeps changing has its own gap, and each of its edits would cost a write.

@@ -7,7 +7,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { readConfigShape } from '../../../lib/delivery/config-shape.ts';
-import { hasRefusedEdit } from '../../../lib/inject/claim.ts';
 import { GENERATED_LABEL } from '../../../lib/workloads/pod-marks.ts';
 import {
   type RawWorkload,
@@ -71,17 +70,6 @@ test('a workload at zero replicas keeps the harm that it had', async () => {
     );
   assert.deepEqual([await atZero('OnlyPodStops'), await atZero()], ['OnlyPodStops', null]);
 });
-
-for (const [state, isRefused, edit] of [
-  [{ quarantined: [{ revision: 'r2' }] }, true, 'is in quarantine'],
-  [{ reasons: [{ reason: 'PreflightFailed' }] }, true, 'failed its preflight'],
-  [{ quarantined: [{ revision: 'r0' }] }, false, 'follows a refused one'],
-] as const) {
-  test(`an edit that ${edit} ${isRefused ? 'keeps' : 'does not keep'} the sources pinned`, () => {
-    const status = { stableRevision: 'r1', sourceRevision: 'r2', ...state };
-    assert.equal(hasRefusedEdit({ status } as unknown as ReloadPolicy), isRefused);
-  });
-}
 
 async function harmFor(kind: WorkloadKind, spec: object, labels: object, status = {}) {
   const metadata = { name: 'web', namespace: 'shop', labels };

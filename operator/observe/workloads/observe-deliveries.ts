@@ -26,6 +26,7 @@ import {
   takesNoPods,
 } from '../../../lib/inject/claim.ts';
 import type { Harm } from '../../../lib/model/delivery.ts';
+import { readNames } from '../../../lib/model/source-table.ts';
 import { findBans } from '../../../lib/policy/binding-bans.ts';
 import { withChosenFields } from '../../../lib/policy/chosen-fields.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
@@ -176,7 +177,7 @@ async function collectInput(
 ): Promise<DeliveryInput> {
   const followed = sourcesOf(policy?.spec.sources ?? []).map(keyOfSource);
   const inStable = listStableSources(policy);
-  const names = policy?.status?.memory?.names ?? {};
+  const names = readNames(policy?.status);
   const liveBan = findBans(namespace, context).live;
   const sourceStates = new Map<string, SourceState>();
   for (const { source } of shape.uses) {

@@ -33,7 +33,7 @@ export function awaitControls(view: ActiveView): Wait | null {
   const lateAt = leaderSince + LATE_REPORTS_MS;
   const startedAt = rollout.startedAt ?? now;
   // A generated policy's silent sidecars copy an edit that no leader has named to them.
-  const seenAt = Math.min(situation.progress?.seenEdit?.at ?? now, startedAt);
+  const seenAt = Math.min(situation.progress?.edit?.seen?.at ?? now, startedAt);
   const isCopiedAnyway = view.isGenerated && seenAt >= leaderSince;
   // A new Secret may replace a leaked one. And without a rollback, the deadline would end nothing.
   const mustArrive =

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import { aRestartingCluster } from '../../../test/node-only/fake-cluster/index.ts';
-import { startWithoutLeader } from './without-leader.ts';
+import { chooseStart } from '../sources/index.ts';
 
 async function editAtZero() {
   const fake = await aRestartingCluster(2);
@@ -16,9 +16,10 @@ async function editAtZero() {
   fake.text = 'good 2';
   await fake.runs(10);
   const leaderlessStart = () =>
-    startWithoutLeader(
+    chooseStart(
       { progress: fake.progress ?? INITIAL_PROGRESS, isLiveKeptOut: false, templates: ['a'] },
       'a',
+      'pinned',
     );
   return { fake, scale, leaderlessStart };
 }

@@ -29,6 +29,7 @@ export {
   separatesRenewals,
 } from './choose-content.ts';
 export { findReleases } from './find-releases.ts';
+export { findHeldTemplates, findUntriedTemplates } from './held-templates.ts';
 export { isFromRolloutRestart } from './needs-rollout.ts';
 export { hasLeftOldImages, markOldImagesGone, sayNoRollback } from './new-images.ts';
 export { hasNeverServed, isEmptyDeployment } from './nothing-to-protect.ts';
@@ -67,6 +68,4 @@ export {
   waitsForEdit,
 } from './renewals.ts';
 export { acceptRepeat, findRepeat, markWithdrawn } from './repeats.ts';
-export { judgeOldSecret, type OldSecret } from './revocation.ts';
 export { chooseSecretsAlone, listSecretChanges } from './secrets-alone.ts';
-export { findHeldTemplates, findUntriedTemplates, startWithoutLeader } from './without-leader.ts';

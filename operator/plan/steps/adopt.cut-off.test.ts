@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { withVerdict } from '../../../lib/model/testing/records.ts';
 import { aCluster } from '../../../test/node-only/fake-cluster/index.ts';
 import { plan } from './plan.ts';
 
@@ -13,7 +14,7 @@ for (const [live, stable] of [
 ] as const)
   test(`with silent sidecars and a ${live} edit r2, stable is ${stable}`, () => {
     const situation = observeSilentPods('r2');
-    const progress = { ...(situation.progress ?? assert.fail()), live };
+    const progress = { ...(situation.progress ?? assert.fail()), ...withVerdict(live) };
     assert.equal(plan({ ...situation, progress }).progress.stable, stable);
   });
 
@@ -36,8 +37,11 @@ for (const [writtenBeforeMs, stable, what] of [
 ] as const)
   test(`with silent sidecars, stable is ${stable} if r3 ${what}`, () => {
     const situation = observeSilentPods('r3');
-    const seenEdit = { revision: 'r2', at: situation.now - 200_000 };
-    const progress = { ...(situation.progress ?? assert.fail()), seenEdit };
+    const seen = { revision: 'r2', at: situation.now - 200_000 };
+    const progress = {
+      ...(situation.progress ?? assert.fail()),
+      edit: { ...withVerdict('free').edit, seen },
+    };
     const oldestEditAt = situation.now - writtenBeforeMs;
     assert.equal(plan({ ...situation, progress, oldestEditAt }).progress.stable, stable);
   });

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aCluster, aRestartingCluster } from '../../../test/node-only/fake-cluster/index.ts';
-import { startWithoutLeader } from '../releases/index.ts';
+import { chooseStart } from '../sources/index.ts';
 import { plan } from './plan.ts';
 
 for (const [hidesEdit, isWindowOpen, live] of [
@@ -19,7 +19,7 @@ for (const [hidesEdit, isWindowOpen, live] of [
     fake.window = { open: isWindowOpen, changesAt: fake.now + 1e7 };
     const source = { kind: 'present', revision: 'r2', isRenewal: true, hidesEdit } as const;
     const { progress } = plan({ ...fake.situation(), source });
-    assert.deepEqual([progress.candidate, progress.live], ['r2', live]);
+    assert.deepEqual([progress.candidate, progress.edit?.verdict], ['r2', live]);
   });
 
 for (const [freeze, start] of [
@@ -36,8 +36,8 @@ for (const [freeze, start] of [
     assert.ok(situation.source.kind === 'present');
     const source = { ...situation.source, hidesEdit: 'failed' } as const;
     const { progress } = plan({ ...situation, source });
-    assert.equal(progress.live, 'refused');
+    assert.equal(progress.edit?.verdict, 'refused');
     const known = { progress, isLiveKeptOut: true, templates: [] };
-    assert.equal(startWithoutLeader(known, progress.releases[0]?.template ?? null), start);
-    assert.equal(startWithoutLeader(known, 'another'), 'stable');
+    assert.equal(chooseStart(known, progress.releases[0]?.template ?? null, 'pinned'), start);
+    assert.equal(chooseStart(known, 'another', 'pinned'), 'stable');
   });

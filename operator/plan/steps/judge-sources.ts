@@ -33,12 +33,11 @@ export function withLiveVerdict(
     quarantined: progress.quarantined,
     reasons: [...progress.reasons, ...holding],
   });
-  return {
-    ...progress,
-    live: hidden === 'free' || shown === 'refused' ? shown : hidden,
-    isBypassFree: shown === 'free' && hidden !== 'free',
-    seenEdit: trackSeenEdit(situation, progress),
-  };
+  const verdict = hidden === 'free' || shown === 'refused' ? shown : hidden;
+  const isBypassFree = shown === 'free' && hidden !== 'free';
+  const seen = trackSeen(situation, progress);
+  const hasEdit = verdict !== 'free' || seen !== null;
+  return { ...progress, edit: hasEdit ? { verdict, isBypassFree, seen } : null };
 }
 
 /**
@@ -53,9 +52,9 @@ export function judgeHiddenEdit(snapshot: Snapshot): LiveVerdict {
   return currentStop(snapshot, CAUSES.Edit) === null ? 'free' : 'held';
 }
 
-function trackSeenEdit(situation: Situation, { stable }: Progress): Progress['seenEdit'] {
+function trackSeen(situation: Situation, { stable }: Progress) {
   const revision = findSourceRevision(situation);
-  if (revision === undefined) return situation.progress?.seenEdit ?? null;
+  if (revision === undefined) return situation.progress?.edit?.seen ?? null;
   if (stable === null || revision === stable) return null;
   return { revision, at: firstSeenAt(situation, revision) };
 }
@@ -66,7 +65,7 @@ function trackSeenEdit(situation: Situation, { stable }: Progress): Progress['se
  */
 export function firstSeenAt(situation: Situation, revision: Revision): Millis {
   const { progress, oldestEditAt = Infinity, now } = situation;
-  const seen = progress?.seenEdit;
+  const seen = progress?.edit?.seen;
   return seen && (seen.revision === revision || oldestEditAt <= seen.at) ? seen.at : now;
 }
 

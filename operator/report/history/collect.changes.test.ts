@@ -9,6 +9,7 @@ import type { Reload } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { passingTime } from '../../../lib/kube/testing/passing-time.ts';
 import { createExpiring } from '../../../lib/limits/limiters.ts';
+import { withNames } from '../../../lib/model/testing/records.ts';
 import type { SourceContent, SourceKind } from '../../../lib/sources/content.ts';
 import { createRevisions } from '../../../lib/sources/revisions.ts';
 import { kinds, type SourceData } from '../../../lib/sources/source-kinds.ts';
@@ -134,7 +135,7 @@ for (const [kind, object] of [
     const shop = await aNamespace(kind, 'old', 'new');
     await shop.writeStable('new');
     const names = { [`${kind}/web`]: [`${kind}/${object}`] };
-    const policy = aPolicy({ ...shop.state.policy?.status, memory: { names } });
+    const policy = aPolicy({ ...shop.state.policy?.status, memory: withNames(names) });
     const spec = { ...policy.spec, handle: { fileWatch: {} } };
     shop.state.policy = { ...policy, spec } as unknown as ReloadPolicy;
     const excluded = { 'no-backup': 'true' };

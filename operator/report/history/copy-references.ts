@@ -8,6 +8,7 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../../crds/source.ts';
 import { alwaysReplacesPods, takesNoPods } from '../../../lib/inject/claim.ts';
 import { type Kube, listInPages, PODS, POLICIES, pathIn } from '../../../lib/kube/client.ts';
+import { listRevoked } from '../../../lib/model/source-table.ts';
 import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
 import { rememberedIn } from '../../../lib/policy/policy-status.ts';
 import { hasUnreadableParts, policiesIn } from '../../../lib/policy/read-policy.ts';
@@ -56,7 +57,7 @@ export function sourcesNamedBy(
 }
 
 function withoutDropped({ status }: ReloadPolicy, sources: readonly SourceRef[]) {
-  return sources.filter((it) => !isDropped(status?.memory?.revoked, it));
+  return sources.filter((it) => !isDropped(listRevoked(status), it));
 }
 
 export function copyNames(sources: readonly SourceRef[]): readonly string[] {

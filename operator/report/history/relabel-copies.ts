@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Labels } from '../../../lib/kube/client.ts';
 import { isRefused } from '../../../lib/kube/errors.ts';
+import { readNames } from '../../../lib/model/source-table.ts';
 import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import { pickBackupLabels } from '../../../lib/sources/backup-labels.ts';
 import type { SourceKind } from '../../../lib/sources/content.ts';
@@ -54,7 +55,7 @@ function findSourceLabels(
 ): Labels | null {
   // With kustomize's hash, the object has another name than the source.
   const objects = policiesIn(policies.list(namespace)).map(({ status }) =>
-    objectFor(status?.memory?.names, { kind, name }),
+    objectFor(readNames(status), { kind, name }),
   );
   const found = [...new Set([name, ...objects])]
     .map((object) => backupLabelsOf(kind, namespace, object))

@@ -3,6 +3,7 @@
 import type { Reload, ReloadSpec } from '../../../crds/reload.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import type { Kube } from '../../../lib/kube/client.ts';
+import { readNames } from '../../../lib/model/source-table.ts';
 import type { Change } from '../../../lib/policy/advise-revert.ts';
 import {
   findServingRevision,
@@ -28,7 +29,7 @@ export async function readOrigin(
   if (workloads.length === 0 && !HELM_MANAGERS.includes(changedBy ?? '')) return {};
   const edited = sources
     .filter((it) => changedBy !== undefined && findSource(fromSources, it)?.digest !== it.digest)
-    .map((it) => ({ ...it, name: objectFor(status.memory?.names, it) }));
+    .map((it) => ({ ...it, name: objectFor(readNames(status), it) }));
   const edits = await readEdits(kube, namespace, edited, workloads);
   const last = edits.at(-1);
   if (last?.manager === undefined) return {};

@@ -30,7 +30,7 @@ const { awaitingTurn } = createConcernedPolicies(() => ({
 }));
 
 test('an edit of a Live source wakes the policies whose pods read it at startup', () => {
-  const memory = { startupSources: [{ source: 'Secret/db' }] };
+  const memory = { sources: [{ source: 'Secret/db', live: {} }] };
   const entries = [anEntry('web', { memory }), anEntry('other', {})];
   const { reading } = createConcernedPolicies(() => ({ list: () => entries }));
   assert.deepEqual(reading('Secret', 'shop/db'), ['shop/web']);

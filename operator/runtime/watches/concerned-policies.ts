@@ -8,6 +8,7 @@ import { type Source, sourcesOfPolicy, withoutHash } from '../../../crds/source.
 import { alwaysReplacesPods, hasReason, hasRefusedEdit } from '../../../lib/inject/claim.ts';
 import { type Change, keyOf } from '../../../lib/kube/cache.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { findRecord, readNames } from '../../../lib/model/source-table.ts';
 import { type PolicyEntry, policyIn } from '../../../lib/policy/read-policy.ts';
 import { objectFor } from '../../../lib/sources/names.ts';
 import { isPinOf, isStableOf } from '../../../lib/sources/revisions.ts';
@@ -91,7 +92,7 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
       const usesObject = createUsageTest(kind, objectName);
       const source = keyOfSource({ kind, name: objectName });
       const startsOnObject = ({ status }: ReloadPolicy) =>
-        status?.memory?.startupSources?.some((it) => it.source === source) === true;
+        findRecord(status, source)?.live !== undefined;
       return matching(
         namespace,
         (it) => usesObject(it) || startsOnObject(it) || awaitsObject(it, kind, objectName),
@@ -130,7 +131,7 @@ function createUsageTest(
     const named = policy.spec.sources;
     if (named.length > 0) return named.some((source) => matches(source[field]?.name));
 
-    const names = policy.status?.memory?.names;
+    const names = readNames(policy.status);
     const discovered = sourcesOfPolicy(policy).filter((source) => source.kind === kind);
     return discovered.some((source) => matches(source.name) || matches(objectFor(names, source)));
   };

@@ -6,6 +6,7 @@ import { hasLeft } from '../../../lib/inject/claim.ts';
 import { keyOf, namespaceOf } from '../../../lib/kube/cache.ts';
 import { type KubeObject, POLICIES, RELOADS, REQUESTS } from '../../../lib/kube/client.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
+import { listRevoked } from '../../../lib/model/source-table.ts';
 import { holdsPipelines } from '../../../lib/policy/join-application.ts';
 import { stripReload } from '../../../lib/policy/policy-reloads.ts';
 import { isInRollout } from '../../../lib/policy/protection.ts';
@@ -138,8 +139,13 @@ function protectionInputOf(entry: PolicyEntry): string {
 
 function mayNeedFewerCopies(before: PolicyEntry, after: PolicyEntry): boolean {
   const needsOf = (entry: PolicyEntry) => {
-    const { revisions, sourceRevision, observedGeneration, memory } = policyIn(entry)?.status ?? {};
-    return [revisions, sourceRevision, observedGeneration, memory?.revoked];
+    const status = policyIn(entry)?.status ?? {};
+    return [
+      status.revisions,
+      status.sourceRevision,
+      status.observedGeneration,
+      listRevoked(status),
+    ];
   };
   const hadCopies = policyIn(before)?.status?.revisions !== undefined;
   return hadCopies && !isSame(needsOf(before), needsOf(after));

@@ -11,7 +11,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Agent, request } from 'undici';
 import { z } from 'zod';
-import { RevokedSecret } from '../../../crds/memory.ts';
 import { SOURCES_MAX } from '../../../crds/source.ts';
 import type { PinOptions } from '../../../lib/inject/pin.ts';
 
@@ -71,7 +70,11 @@ export const SlotAnswer = z
       }),
     ),
     names: z.record(z.string(), z.array(z.string())).optional(),
-    revoked: z.array(RevokedSecret).optional(),
+    revoked: z
+      .array(
+        z.object({ kind: z.literal('ConfigMap').optional(), name: z.string(), digest: z.string() }),
+      )
+      .optional(),
     liveSecrets: z.array(z.string()).optional(),
   })
   .nullable();

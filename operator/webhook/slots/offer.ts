@@ -1,6 +1,6 @@
 /** What a reconcile tells the webhook about a policy's new pods. */
 
-import type { RevokedSecret } from '../../../crds/memory.ts';
+import { type RevokedVersion } from '../../../lib/model/source-table.ts';
 import type { Names } from '../../../lib/sources/names.ts';
 import type { SourceRef } from '../../../lib/sources/revisions.ts';
 import type { SlotQuestion } from './ask-slot.ts';
@@ -10,8 +10,8 @@ export type Offer = {
   readonly stable: OfferedRevision | null;
   readonly candidate: OfferedRevision | null;
   /** The objects that stand for each source, if a tool such as kustomize renames them. */
-  readonly names?: Names;
-  readonly revoked?: readonly RevokedSecret[];
+  readonly names?: Names | undefined;
+  readonly revoked?: readonly RevokedVersion[] | undefined;
   /** The Secrets that new pods read live, because we cannot read the sources. */
   readonly liveSecrets?: readonly string[] | undefined;
   /** The operator has chosen a handle that reloads. The webhook may not have seen it yet. */

@@ -1,4 +1,3 @@
-import type { RevokedSecret } from '../../../crds/memory.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type {
   Actions,
@@ -11,6 +10,7 @@ import type {
   Source,
   TargetPod,
 } from '../../../lib/model/situation.ts';
+import { type RevokedVersion } from '../../../lib/model/source-table.ts';
 import {
   digestOf,
   type RevisionContent,
@@ -156,7 +156,7 @@ export class FakeCluster {
   /** By uid: the text with which the app started. */
   readonly startedOn = new Map<string, string>();
   /** Values of Secret db that no further pod may get. */
-  revoked: readonly RevokedSecret[] = [];
+  revoked: readonly RevokedVersion[] = [];
   /** The pods of other workloads in the namespace. */
   listNeighbours: () => readonly Pod[] = () => [];
   /** By uid: the content of the Secret that the pod was created with. */

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { keepsLiveOut } from '../../../lib/inject/claim.ts';
 import type { Policy } from '../../../lib/model/situation.ts';
-import { startWithoutLeader } from '../../../operator/plan/releases/index.ts';
+import { chooseStart } from '../../../operator/plan/sources/index.ts';
 import {
   ALICE,
   listReasons,
@@ -688,10 +688,9 @@ test('without a leader, a new pod does not read a stopped change', async () => {
   shops.edit('bad 2');
   await shops.runs(200);
   const progress = b.progress ?? assert.fail();
-  const status = { reasons: progress.reasons, stableRevision: 'r1', sourceRevision: 'r2' };
-  const isLiveKeptOut = keepsLiveOut({ status } as unknown as ReloadPolicy);
+  const isLiveKeptOut = keepsLiveOut({ status: { memory: { progress } } } as ReloadPolicy);
   const known = { progress, isLiveKeptOut, templates: ['v1'] };
-  assert.equal(startWithoutLeader(known, 'v2'), 'stable');
+  assert.equal(chooseStart(known, 'v2', 'pinned'), 'stable');
 });
 
 test("a mistake in staging's label does not let production go first", async () => {

@@ -11,6 +11,7 @@ import { judgeLive } from '../../../lib/model/live-verdict.ts';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import { listReasons, type Reason, traitsOf } from '../../../lib/model/reasons.ts';
 import type { Progress } from '../../../lib/model/situation.ts';
+import { withVerdict } from '../../../lib/model/testing/records.ts';
 import { buildStatus } from '../../../lib/policy/policy-status.ts';
 import { listChecksums, listRefusedChecksums } from '../../../lib/workloads/checksums.ts';
 import type { PodManifest } from '../../../lib/workloads/pod-spec.ts';
@@ -43,7 +44,7 @@ for (const { code } of listReasons()) {
     const reasons = [{ reason: code } as Reason];
     const verdict = judgeLive({ sourceRevision: 'r2', stableRevision: 'r1', reasons });
     // The status has no reason of this hold, so the webhook can only go by the verdict.
-    const status = toStatus({ ...INITIAL_PROGRESS, stable: 'r1', live: verdict });
+    const status = toStatus({ ...INITIAL_PROGRESS, stable: 'r1', ...withVerdict(verdict) });
     assert.equal(await askWebhook(status), 'r1');
   });
 }
@@ -91,17 +92,6 @@ test('without a leader, a new template reads an edit that nothing holds', async 
   assert.equal(await askWebhook(toStatus(planCanary(loseCopies))), 'the live objects');
 });
 
-for (const [stored, expected, what] of [
-  [{ quarantined: [{ revision: 'r2', failureTime: '', message: '' }] }, 'r1', 'a refused'],
-  [{ reasons: [{ reason: 'RolloutPaused', by: 'alice', text: '' }] }, 'r1', 'a paused'],
-  [{}, 'the live objects', 'a free'],
-] as const)
-  test(`in a status without a verdict, ${what} edit gives a new pod ${expected}`, async () => {
-    const status = { ...toStatus({ ...INITIAL_PROGRESS, stable: 'r1' }), ...stored };
-    assert.equal(status.memory?.progress?.live, undefined);
-    assert.equal(await askWebhook(status as ReloadPolicyStatus), expected);
-  });
-
 /** The chart has a checksum of its ConfigMap, and one of a Secret. Each digit stands for a value. */
 function checksums(config: number, secret: number, commit = 0) {
   const digest = (digit: number) => `${digit}`.repeat(64);
@@ -123,7 +113,7 @@ for (const [annotations, expected, what] of [
     const aTemplate = (config: number) => ({ checksums: listChecksums(checksums(config, 1)) });
     const [older, serving, newest] = [aTemplate(0), aTemplate(1), aTemplate(2)];
     const refusedChecksums = listRefusedChecksums([{ newest, serving }], [older, serving, newest]);
-    const status = toStatus({ ...INITIAL_PROGRESS, stable: 'r1', live: 'refused' });
+    const status = toStatus({ ...INITIAL_PROGRESS, stable: 'r1', ...withVerdict('refused') });
     const memory = { ...status.memory, refusedChecksums };
     assert.equal(await askWebhook({ ...status, memory }, annotations), expected);
   });

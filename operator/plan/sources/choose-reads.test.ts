@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { INITIAL_PROGRESS } from '../../../lib/model/progress.ts';
 import { aRestartingCluster } from '../../../test/node-only/fake-cluster/index.ts';
-import { startWithoutLeader } from './without-leader.ts';
+import { chooseStart } from './choose-reads.ts';
 
 const AT_REST = { progress: INITIAL_PROGRESS, isLiveKeptOut: false, templates: ['a'] };
 
@@ -19,7 +19,7 @@ for (const [known, template, start, why] of [
   [{ ...AT_REST, isLiveKeptOut: true }, 'b', 'stable', 'the live content was refused or held'],
 ] as const)
   test(`without a leader, a pod starts on ${start} content if ${why}`, () => {
-    assert.equal(startWithoutLeader(known, template), start);
+    assert.equal(chooseStart(known, template, 'pinned'), start);
   });
 
 // The template `v2` has a new pod spec. `v1#2` differs from `v1` only in a checksum annotation.
@@ -36,7 +36,7 @@ for (const [next, isLiveKeptOut, start, what] of [
     await fake.runs(2);
     const templates = fake.templates.map(({ name }) => name);
     const known = { progress: fake.progress ?? INITIAL_PROGRESS, isLiveKeptOut, templates };
-    const starts = templates.map((name) => startWithoutLeader(known, name));
+    const starts = templates.map((name) => chooseStart(known, name, 'pinned'));
     assert.deepEqual(starts, ['stable', start]);
   });
 

@@ -7,13 +7,15 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { stableIn } from '../../crds/reload-policy-status.ts';
 import { sourcesOf } from '../../crds/source.ts';
-import { findSource } from '../sources/content.ts';
-import { pinnedName, type SourceRef } from '../sources/revisions.ts';
-import { keyOfSource } from '../sources/source-cache.ts';
-import { controllerIn, INJECT_LABEL } from '../workloads/pod-marks.ts';
-import { allContainers, type PodManifest, requiredItemsIn } from '../workloads/pod-spec.ts';
-import { hasReason, hasRefusedEdit, takesNoPods } from './claim.ts';
-import { withRenamedSources } from './pin.ts';
+import { hasReason, hasRefusedEdit, takesNoPods } from '../../lib/inject/claim.ts';
+import { withRenamedSources } from '../../lib/inject/pin.ts';
+import { findRecord } from '../../lib/model/source-table.ts';
+import { findSource } from '../../lib/sources/content.ts';
+import { pinnedName, type SourceRef } from '../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../lib/sources/source-cache.ts';
+import { controllerIn, INJECT_LABEL } from '../../lib/workloads/pod-marks.ts';
+import { allContainers, type PodManifest, requiredItemsIn } from '../../lib/workloads/pod-spec.ts';
+import { whyReadLive } from './apply-reads.ts';
 
 const WEEK_MINUTES = 7 * 24 * 60;
 
@@ -50,10 +52,12 @@ function groupRequiredKeys(pod: PodManifest): RequiredKeys {
 
 /** Whether the pod requires a key of a source that the stable copy is not known to have. */
 function lacksRequiredKey(policy: ReloadPolicy, required: RequiredKeys): boolean {
-  const known = new Set(policy.status?.memory?.stableKeys);
-  return findStableSources(policy).some((source) =>
-    required.get(keyOfSource(source))?.some((key) => !known.has(key)),
-  );
+  return findStableSources(policy)
+    .map(keyOfSource)
+    .some((source) => {
+      const known = new Set(findRecord(policy.status, source)?.stableKeys);
+      return required.get(source)?.some((key) => !known.has(key.slice(source.length + 1)));
+    });
 }
 
 /** A CronJob ends the name of each Job with its scheduled time, in minutes since 1970. */
@@ -83,8 +87,7 @@ function hasRefusedConfigOnlyEdit(policy: ReloadPolicy): boolean {
 function findStableSources(policy: ReloadPolicy): readonly SourceRef[] {
   const partial = sourcesOf(policy.spec.sources).filter(({ keys }) => keys !== null);
   const sources = stableIn(policy.status)?.sources ?? [];
-  // A Secret stays live: somebody may have rotated it since the refusal.
   return sources
-    .filter(({ kind }) => kind === 'ConfigMap')
+    .filter((it) => whyReadLive(policy, it, 'cronJob') === null)
     .filter((it) => findSource(partial, it) === undefined);
 }

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import type { PodManifest } from '../workloads/pod-spec.ts';
+import { aPolicy } from '../../lib/inject/testing/shapes.ts';
+import { judgeLive } from '../../lib/model/live-verdict.ts';
+import { withVerdict } from '../../lib/model/testing/records.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { pinCronJobPod } from './cron-jobs.ts';
-import { aPolicy } from './testing/shapes.ts';
 
 const MINUTE = 29_000_000;
 /** The edit r2 has added the key NEW, and was refused. */
@@ -12,11 +14,13 @@ const POLICY = {
   status: {
     stableRevision: 'r1',
     sourceRevision: 'r2',
-    quarantined: [{ revision: 'r2' }],
     revisions: [
       { name: 'r1', sources: [{ kind: 'ConfigMap', name: 'app', digest: '0123456789abcdef' }] },
     ],
-    memory: { stableKeys: ['ConfigMap/app/OLD'] },
+    memory: {
+      sources: [{ source: 'ConfigMap/app', stableKeys: ['OLD'] }],
+      progress: withVerdict('refused'),
+    },
   },
 } as unknown as ReloadPolicy;
 
@@ -55,11 +59,11 @@ for (const [codes, isPinned] of [
   test(`with the fleet's hold ${codes.join(' and ')}, a CronJob ${isPinned ? 'starts on stable' : 'reads the edit'}`, () => {
     const ownerReferences = [{ kind: 'Job', name: `report-${MINUTE}`, controller: true }];
     const pod = { metadata: { ownerReferences }, spec: withFile('OLD') } as PodManifest;
-    const status = {
-      ...POLICY.status,
-      quarantined: [],
-      reasons: codes.map((reason) => ({ reason })),
-    };
+    const reasons = codes.map((reason) => ({ reason }));
+    const progress = withVerdict(
+      judgeLive({ sourceRevision: 'r2', stableRevision: 'r1', reasons }),
+    );
+    const status = { ...POLICY.status, reasons, memory: { ...POLICY.status?.memory, progress } };
     const policy = { ...POLICY, status } as ReloadPolicy;
     assert.equal(pinCronJobPod(pod, [policy], MINUTE * 60_000) !== null, isPinned);
   });

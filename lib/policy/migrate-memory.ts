@@ -1,0 +1,103 @@
+/**
+ * Reads a stored `status.memory`. 0.1 and 0.2 kept several lists in place of the table of sources.
+ * No other file knows those fields.
+ */
+
+import { z } from 'zod';
+import { type CheckedMemory, checkFields, readMemory } from '../../crds/memory.ts';
+import type { ReloadPolicy } from '../../crds/reload-policy.ts';
+import { type ReloadPolicyStatus, stableIn } from '../../crds/reload-policy-status.ts';
+import { judgeLive } from '../model/live-verdict.ts';
+import { joinRecords, type PartialRecord, type SourceRecord } from '../model/source-table.ts';
+import { findSource } from '../sources/content.ts';
+import { isMap } from '../text/json.ts';
+
+const texts = z.array(z.string());
+const ofSources = z.array(z.looseObject({ source: z.string() }));
+
+/** The lists that became the table. `readMemory` checks their entries there. */
+const OldLists = z.object({
+  names: z.record(z.string(), texts).default({}),
+  renewed: texts.default([]),
+  restless: texts.default([]),
+  stableKeys: texts.default([]),
+  uneditedSecrets: texts.default([]),
+  revoked: z.array(z.looseObject({ name: z.string() })).default([]),
+  refusedConfigMaps: ofSources.default([]),
+  startupSources: ofSources.default([]),
+});
+
+/** `stateFault` says why the memory cannot be read. The policy then has only its valid fields. */
+export function withCurrentMemory(policy: ReloadPolicy): {
+  policy: ReloadPolicy;
+  stateFault?: string;
+} {
+  const { status } = policy;
+  if (status?.memory === undefined) return { policy };
+  const { memory, fault } = isOld(status) ? migrate(status) : readMemory(status.memory);
+  const current = memory === status.memory ? policy : { ...policy, status: { ...status, memory } };
+  return { policy: current, ...(fault !== null && { stateFault: fault }) };
+}
+
+/** For the plugin, which shows even an invalid memory as it is. */
+export function migrateIfOld(policy: ReloadPolicy): ReloadPolicy {
+  return isOld(policy.status) ? withCurrentMemory(policy).policy : policy;
+}
+
+function isOld(status: ReloadPolicyStatus | undefined): boolean {
+  return status?.memory?.sources === undefined;
+}
+
+function migrate(status: ReloadPolicyStatus): CheckedMemory {
+  const { valid, fault } = checkFields(OldLists.shape, status.memory ?? {}, []);
+  const isKept = ([name]: [string, unknown]) =>
+    !(name in OldLists.shape) && name !== 'lacksStartupEdit';
+  const { progress = {} } = valid;
+  const migrated = readMemory({
+    sources: buildTable(OldLists.parse(valid), status),
+    ...Object.fromEntries(Object.entries(valid).filter(isKept)),
+    progress: isMap(progress) ? migrateProgress(progress, status) : progress,
+  });
+  return { memory: migrated.memory, fault: fault ?? migrated.fault };
+}
+
+function buildTable(
+  old: z.output<typeof OldLists>,
+  status: ReloadPolicyStatus,
+): readonly SourceRecord[] {
+  const stable = stableIn(status)?.sources;
+  const versions = [
+    ...old.revoked.map((it) => ({ ...it, verdict: 'revoked' })),
+    ...old.uneditedSecrets.map((name) => ({
+      name,
+      digest: findSource(stable, { kind: 'Secret', name })?.digest ?? null,
+      verdict: 'stable',
+    })),
+  ];
+  const keysBySource = Map.groupBy(old.stableKeys, (it) => it.split('/', 2).join('/'));
+  return joinRecords([
+    ...Object.entries(old.names).map(([source, objects]) => [source, { objects }]),
+    ...old.renewed.map((source) => [source, { isRenewed: true }]),
+    ...old.restless.map((source) => [source.replace(' ', '/'), { isRestless: true }]),
+    ...[...keysBySource].map(([source, keys]) => [
+      source,
+      { stableKeys: keys.map((it) => it.slice(source.length + 1)) },
+    ]),
+    ...[...Map.groupBy(versions, ({ name }) => name)].map(([name, own]) => [
+      `Secret/${name}`,
+      { versions: own.map(({ name: _, ...version }) => ({ ...version, since: 0 })) },
+    ]),
+    ...old.refusedConfigMaps.map(({ source, ...refused }) => [`ConfigMap/${source}`, { refused }]),
+    ...old.startupSources.map(({ source, ...live }) => [source, { live }]),
+  ] as unknown as PartialRecord[]);
+}
+
+/** 0.1 stored no verdict on the sources, so it follows from the reasons and the quarantine. */
+function migrateProgress(stored: Record<string, unknown>, status: ReloadPolicyStatus): object {
+  const { live, isBypassFree = false, seenEdit, ...progress } = stored;
+  const verdict = live ?? judgeLive(status);
+  const hasEdit = verdict !== 'free' || seenEdit != null;
+  return hasEdit
+    ? { edit: { verdict, isBypassFree, seen: seenEdit ?? null }, ...progress }
+    : progress;
+}

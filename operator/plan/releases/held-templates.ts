@@ -1,0 +1,40 @@
+/** Lists the templates that the status has to name, for a webhook that gets no answer. */
+
+import { judgeNextRevision } from '../../../lib/model/progress.ts';
+import { phaseOf, traitsOf } from '../../../lib/model/reasons.ts';
+import type { Plan, Progress } from '../../../lib/model/situation.ts';
+import type { Snapshot, View } from '../state/index.ts';
+import { hasTemplateFailed, isUnbounded } from './release-stages.ts';
+
+/** The templates that are waiting for their first rollout. The webhook takes them for new. */
+export function findUntriedTemplates({ releases }: Snapshot): readonly string[] {
+  return releases
+    .filter(({ stage, triedWith }) => stage === 'waiting' && triedWith === null)
+    .map(({ template }) => template.name);
+}
+
+/**
+ * The templates that we hold back. If reconciles stop, Kubernetes finishes a moving rollout after a
+ * while. It must not finish one that has failed, or that is held.
+ */
+export function findHeldTemplates(
+  { releases, rollout, answers }: View,
+  progress: Progress,
+): NonNullable<Plan['heldTemplates']> {
+  const { reasons } = progress;
+  // `PodsWait` also reports that our own deletes are refused. The controller's may be allowed.
+  const phase = phaseOf(reasons.filter(({ reason }) => reason !== 'PodsWait'));
+  const hasFailedPod = answers.some(({ answer }) => answer.kind === 'failed');
+  // The verdict also covers the holds that the message does not show. But it is about the sources,
+  // so a template without an edit is held only by the reasons.
+  const isHeld =
+    judgeNextRevision(progress) === 'held' || reasons.some((it) => traitsOf(it)?.live === 'held');
+  const isStopped = phase === 'Paused' || phase === 'Degraded' || hasFailedPod || isHeld;
+  return releases
+    .filter((release) => !isUnbounded(release, rollout))
+    .map((release) => ({
+      owner: release.owner.name,
+      template: release.template.name,
+      isMoving: !isStopped && !hasTemplateFailed(release),
+    }));
+}
