@@ -225,8 +225,10 @@ function viewOfStatus(policy: ReloadPolicy, reloads: readonly Reload[]): View {
   const { sourceRevision, stableRevision, reasons = [] } = status;
   const textOf = (code: string) => reasons.find(({ reason }) => reason === code)?.text;
   const revoked = [...keptRevisions(policy, reloads)].map(([revision, sources]) => {
-    const secrets = sources.filter((it) => isRevoked(listRevoked(status), it));
-    return [revision, secrets.map(({ name }) => name)] as const;
+    const versions = listRevoked(status).filter((version) =>
+      sources.some((it) => isRevoked([version], it)),
+    );
+    return [revision, versions] as const;
   });
   const stored = progressOf(status) ?? INITIAL_PROGRESS;
   // The view has no workloads, so their digest stands for the pod specs that are serving.

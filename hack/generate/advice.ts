@@ -104,6 +104,8 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'A sidecar cannot log in to its app. Correct the Secret, or repair the token server. The pod tries again every 15 s, and the edit is not refused. If the app needs an edit to accept the handle\'s login, set `handle.restartOn.keys` to `["*"]`, so that the fix replaces the pods. See [Logins](../guides/logins.md#if-a-login-fails).',
   PodsWait:
     'A pod cannot be created, started or replaced. Run `kubectl describe` on the pod or workload in the message. Common causes are a quota, a missing image, a dead node, and the strategy `OnDelete`.',
+  StableLost:
+    'Nothing, unless the edit fails. Then fix the source, or write back what the pods run. See [edits that nobody has seen](../operations/failures.md#stable-is-what-the-pods-serve).',
   SecretRevoked:
     'The Secret was deleted, has an urgent edit, or differs from what a restored policy found. New pods get the Secret as it is now. If they fail, write a value that works into it. See [After a leak](../guides/secrets.md#after-a-leak).',
   SourceMissing:

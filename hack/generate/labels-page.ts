@@ -111,7 +111,7 @@ const INTERNAL: Entries = {
   leader: ["label of the operator's pod", 'Lets a Service select the leader.'],
   'live-secret': [
     'annotation of a pinned pod',
-    'Marks a pod that reads a Secret live: `true` if the pinned value was revoked, and `unwatched` if no leader answered, another source was missing, or the pod was restored.',
+    'Marks a pod that reads a Secret live: `true` if the pinned value was revoked, or if the stable version of any source was lost, and `unwatched` if no leader answered, another source was missing, or the pod was restored.',
   ],
   'made-for': ['annotation of a Job', 'Identifies the content and template that the Job checks.'],
   'next-ca-since': ["annotation of our CA's Secret", 'Says when the next CA was created.'],

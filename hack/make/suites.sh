@@ -324,7 +324,7 @@ part_models() {
   node --test --test-concurrency=1 test/third-party/models/*.test.ts
 }
 
-# ONLY=restarts  picks one simulation: also auto, fleets, leaders, probes, reloads, releases or two-workloads
+# ONLY=restarts  picks one simulation: also auto, fleets, leaders, outages, probes, reloads, releases or two-workloads
 # STORIES=200    how many seeds each simulation plays
 # FROM=…         the first seed, to repeat a run
 # SEED=…         replays one seed
@@ -332,7 +332,7 @@ part_models() {
 part_simulate() {
   local files=(test/node-only/simulation/"${ONLY:-}"*.test.ts) play job first next pid pids=()
   [ -f "${files[0]}" ] ||
-    refuse "There is no simulation $ONLY. ONLY takes auto, fleets, leaders, probes, reloads, restarts, releases or two-workloads, or a part that \`make suite\` lists."
+    refuse "There is no simulation $ONLY. ONLY takes auto, fleets, leaders, outages, probes, reloads, restarts, releases or two-workloads, or a part that \`make suite\` lists."
   play=(node "${SIMULATION_HEAP[@]}" --test --test-concurrency=1 "${files[@]}")
   [ -z "${SEED:-}" ] || exec "${play[@]}"
 

@@ -96,12 +96,14 @@ export function pinPod(pod: PodManifest, options: PinOptions): PodManifest | nul
         source.kind === kind && (pinPrefix === prefix || names.includes(name)),
     )?.source;
     if (source === undefined) return null;
+    const isOurs = prefix !== null || isStableOf(source.name, name);
     // The pod still gets its slot, or it would seem to have missed the webhook.
     if (isRevoked(revoked, source)) {
       liveMark = 'true';
-      return isStableOf(source.name, name) ? name : objectFor(aliasesBySource, source);
+      // With kustomize, an old template names the ConfigMap that it was released with.
+      const keepsName = isStableOf(source.name, name) || (kind === 'ConfigMap' && !isOurs);
+      return keepsName ? name : objectFor(aliasesBySource, source);
     }
-    const isOurs = prefix !== null || isStableOf(source.name, name);
     if (kind === 'Secret' && liveSecrets.includes(source.name)) {
       liveMark ??= 'unwatched';
       return isOurs ? objectFor(aliasesBySource, source) : name;

@@ -187,6 +187,8 @@ export type Pin = {
    * pod has is unknown.
    */
   readonly mayBeOlder?: boolean;
+  /** The pod reads a live object, and started on a version that has never been stable. */
+  readonly hasUnprovedEdit?: boolean;
   /**
    * The pod is still pinned, but its workload has since switched to reading the live sources. No
    * edit reaches this pod.

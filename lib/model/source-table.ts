@@ -37,6 +37,8 @@ type Revocation = {
   readonly deleted?: string | undefined;
   /** No pod has the revoked version any more, so its copy is deleted. */
   readonly isDropped?: true | undefined;
+  /** The serving pods have left the version in an outage: see plan/sources/lost-versions.ts. */
+  readonly isLost?: true | undefined;
 };
 
 /** A version that no further pod may get. Without a `kind`, it is that of a Secret. */

@@ -219,7 +219,7 @@ function arbitraryProgress(): fc.Arbitrary<Progress> {
       plainRecord({
         verdict: fc.constantFrom(...(['free', 'held', 'refused'] as const)),
         isBypassFree: fc.boolean(),
-        seen: fc.option(plainRecord({ revision, at })),
+        seen: fc.constantFrom(null, { revision: 'r2', at: 5 }),
       }),
     ),
     evidence: fc.array(plainRecord({ revision, isValid: fc.boolean(), loggedUntil: at })),

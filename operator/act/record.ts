@@ -390,7 +390,11 @@ function urgentFields(status: ReloadPolicyStatus | undefined) {
  * without pods, which `helm rollback` may bring back with its config. If there are too many, none
  * is stored: with a partial list, the webhook would mistake the omitted ones for new.
  */
-function listKnownTemplates({ templates, selected, situation }: Observed): readonly string[] {
+export function listKnownTemplates({
+  templates,
+  selected,
+  situation,
+}: Pick<Observed, 'templates' | 'selected' | 'situation'>): readonly string[] {
   const newest = [...newestTemplates(templates).values()].map(({ name }) => name);
   const names = new Set([...newest, ...selected.flatMap((pod) => templateOfPod(pod) ?? [])]);
   // A template whose pods all came without us stays new, until its edit is adopted.

@@ -12,6 +12,7 @@ import type {
   TargetPod,
   Uid,
 } from '../../../lib/model/situation.ts';
+import { listRecords } from '../../../lib/model/source-table.ts';
 import {
   findSource,
   type RevisionContent,
@@ -348,6 +349,7 @@ function buildPodInput(
     isLabelled: context.isLabelled(namespace),
     stable: progress?.stable ?? (isLiveStable ? reading.revision.name : null),
     editedAt: reading.kind === 'present' ? reading.editedAt : new Map(),
+    table: listRecords(policy.status),
     workloadOf,
     newestTemplateOf: (owner) => newest.get(owner)?.name,
     topologyOf: (pod) => topologyOf(pod, spreadKeys, context.nodes.get),

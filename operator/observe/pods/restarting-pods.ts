@@ -14,6 +14,7 @@ import type {
   Revision,
   TargetPod,
 } from '../../../lib/model/situation.ts';
+import { type SourceRecord } from '../../../lib/model/source-table.ts';
 import {
   findSource,
   type RevisionContent,
@@ -42,6 +43,8 @@ export type PodInput = Partial<PinnedCopies> & {
   readonly canaryTemplates?: CanaryTemplates;
   /** The time of each source's last edit, keyed like `ConfigMap/web`. */
   readonly editedAt: ReadonlyMap<string, Millis>;
+  /** The table of sources, as the last reconcile has left it. */
+  readonly table?: readonly SourceRecord[];
   /** The namespace has the inject label, so its pods take part by default. */
   readonly isLabelled: boolean;
   readonly workloadOf: (key: string) => Workload | undefined;
@@ -104,6 +107,7 @@ export function restartingPod(pod: Pod, input: PodInput): ReplacedPod {
       unpinnable: unpinnable === undefined ? null : firstLine(unpinnable, MESSAGE_MAX),
       ...fitting,
       ...(isOlderThanEdit(pod, input) && { mayBeOlder: true }),
+      ...(hasUnprovedEdit(pod, input) && { hasUnprovedEdit: true }),
       // The clock of its node may be behind: no container starts before its pod is made.
       begunAt: begunAt === undefined ? null : Math.max(begunAt, pod.bornAt),
       ...(exits > 0 && { exits }),
@@ -384,6 +388,17 @@ function podRevisions(
  */
 export function isOlderThanEdit({ refersTo = [], begunAt }: Pod, { editedAt }: PodInput): boolean {
   return begunAt !== undefined && refersTo.some((ref) => begunAt < (editedAt.get(ref) ?? 0));
+}
+
+function hasUnprovedEdit(pod: Pod, input: PodInput): boolean {
+  const { refersTo = [], begunAt = Infinity } = pod;
+  return (
+    !hasAllPins(pod, input) &&
+    (input.table ?? []).some(({ source, versions = [] }) => {
+      const { verdict = 'stable' } = versions.findLast(({ since }) => since <= begunAt) ?? {};
+      return verdict !== 'stable' && verdict !== 'revoked' && refersTo.includes(source);
+    })
+  );
 }
 
 /** The pod got its pin or its sidecar before its workload began to read its sources live. */

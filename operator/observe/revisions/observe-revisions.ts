@@ -4,14 +4,15 @@
  * ahead of a person's edit, and any Secret may go past a refused edit.
  */
 
-import { hasReason } from '../../../lib/inject/claim.ts';
-import type { Millis } from '../../../lib/model/situation.ts';
+import { hasChosenHandle, hasReason, takesNoPods } from '../../../lib/inject/claim.ts';
+import type { Millis, Progress } from '../../../lib/model/situation.ts';
 import { findBans } from '../../../lib/policy/binding-bans.ts';
 import { keptRevisions } from '../../../lib/policy/policy-reloads.ts';
 import { progressOf } from '../../../lib/policy/policy-status.ts';
 import { findSource, type RevisionContent } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import { isRevoked } from '../../../lib/sources/revisions.ts';
+import type { Pod } from '../../../lib/workloads/pods.ts';
 import {
   overridesChoice,
   type RenewalTraits,
@@ -19,10 +20,12 @@ import {
 } from '../../plan/releases/index.ts';
 import { restoreRefusal } from '../../plan/state/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
+import { addressesIn } from '../pods/selected-pods.ts';
 import type { Listed } from '../sources/observe-sources.ts';
 import { newestTemplates } from '../workloads/observe-workloads.ts';
 import { loadContents } from './contents.ts';
 import { regroup } from './derived-revisions.ts';
+import { findLostVersions } from './live-readers.ts';
 import { findRevoked, findStableWithNewSecrets } from './old-secrets.ts';
 import { renewalFirst } from './renewal-first.ts';
 import { findMountedSources } from './revision-digests.ts';
@@ -101,6 +104,7 @@ async function loadRevisions(listed: Listed, read: Reading, context: ObserveCont
       read,
       named,
       restored,
+      lost: findLost(listed, reading, contents, progress, context),
       isUrgencyBanned,
       pods: workloads.selected,
     }),
@@ -113,6 +117,35 @@ async function loadRevisions(listed: Listed, read: Reading, context: ObserveCont
     /** The planner's state after the last reconcile. */
     progress,
   };
+}
+
+function findLost(
+  { policy, workloads, names }: Listed,
+  live: Reading,
+  contents: readonly RevisionContent[],
+  progress: Progress | null,
+  { link, lead, now }: ObserveContext,
+) {
+  const isEdited = live.kind === 'present' && live.revision.name !== progress?.stable;
+  if (!isEdited || takesNoPods(policy)) return [];
+  const pods = workloads.selected;
+  const addresses = addressesIn(hasChosenHandle(policy) ? pods : [], policy);
+  const reportOf = ({ uid }: Pod) => {
+    const address = addresses.get(uid);
+    return address === undefined ? undefined : (link.report(address) ?? 'unreported');
+  };
+  const knownTemplates = policy.status?.memory?.templates;
+  return findLostVersions({
+    progress,
+    contents,
+    live,
+    pods,
+    names,
+    knownTemplates,
+    reportOf,
+    leaderSince: lead.since,
+    now: now(),
+  });
 }
 
 /** Leaves out the sources that only older pod templates name. */

@@ -11,12 +11,7 @@ import {
   revisionOf,
 } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
-import {
-  isDropped,
-  isRevoked,
-  pinnedName,
-  type SourceRef,
-} from '../../../lib/sources/revisions.ts';
+import { isRevoked, pinnedName, type SourceRef } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import { judgeOldSecret, type OldSecret } from '../../plan/sources/index.ts';
@@ -36,12 +31,14 @@ export type RevocationInput = {
    * content.
    */
   readonly restored: readonly SourceRef[];
+  /** The result of `findLostVersions`. */
+  readonly lost?: readonly SourceRef[];
   readonly pods: readonly Pod[];
 };
 
 /** The revoked values that stable or the candidate still has. */
 export function findRevoked(input: RevocationInput): readonly RevokedVersion[] {
-  const { policy, named, restored } = input;
+  const { policy, named, restored, lost = [] } = input;
   const inUse = (policy.status?.revisions ?? []).flatMap(({ sources }) => sources);
   const urgency = {
     needsApproval: policy.spec.waves.some(({ approval }) => approval === 'Required'),
@@ -50,14 +47,24 @@ export function findRevoked(input: RevocationInput): readonly RevokedVersion[] {
   const revoked: RevokedVersion[] = [];
   for (const source of [...restored, ...inUse]) {
     const { kind, name, digest } = source;
-    if (kind !== 'Secret' || digest == null || isRevoked(revoked, source)) continue;
+    const recorded = listRevoked(policy.status).find((it) => isRevoked([it], source));
+    const isLost = recorded?.isLost === true || containsContent(lost, source);
+    if ((kind !== 'Secret' && !isLost) || digest == null || isRevoked(revoked, source)) continue;
     const object = findSource(named, source)?.object;
-    const verdict = judgeOldSecret(describeOldSecret(source, object, input), urgency);
+    const verdict = judgeOldSecret(
+      { ...describeOldSecret(source, object, recorded, input), isLost },
+      urgency,
+    );
     if (verdict === 'valid') continue;
     const deletion = verdict === 'whileNamed' && { deleted: object };
-    const isGone =
-      isDropped(listRevoked(policy.status), source) || isUnusedAndMissing(source, input);
-    revoked.push({ name, digest, ...(isGone ? { isDropped: true } : deletion) });
+    const isGone = recorded?.isDropped || (kind === 'Secret' && isUnusedAndMissing(source, input));
+    revoked.push({
+      ...(kind === 'ConfigMap' && { kind }),
+      name,
+      digest,
+      ...(isLost && { isLost }),
+      ...(isGone ? { isDropped: true } : deletion),
+    });
   }
   return revoked;
 }
@@ -77,10 +84,10 @@ function isUnusedAndMissing(source: SourceRef, { read, pods }: RevocationInput):
 function describeOldSecret(
   source: SourceRef,
   object: string | undefined,
+  recorded: RevokedVersion | undefined,
   { policy, read, restored, isUrgencyBanned }: RevocationInput,
-): OldSecret {
+): Omit<OldSecret, 'isLost'> {
   const { observedSources = [] } = policy.status ?? {};
-  const recorded = listRevoked(policy.status).find((it) => isRevoked([it], source));
   const live = read.kind === 'present' ? read.revision.sources : [];
   const isAmong = (objects: readonly SourceRef[]) =>
     objects.some(({ kind, name }) => kind === 'Secret' && name === object);
@@ -107,9 +114,9 @@ export function describeRevoked(
   revisions: readonly NamedSources[],
 ): Pick<Situation, 'revoked'> {
   if (revoked.length === 0) return {};
-  const namesIn = ({ sources }: NamedSources) =>
-    sources.filter((it) => isRevoked(revoked, it)).map(({ name }) => name);
-  return { revoked: new Map(revisions.map((it) => [it.name, namesIn(it)])) };
+  const versionsIn = ({ sources }: NamedSources) =>
+    revoked.filter((version) => sources.some((it) => isRevoked([version], it)));
+  return { revoked: new Map(revisions.map((it) => [it.name, versionsIn(it)])) };
 }
 
 /** The way back of a rollout that began at zero replicas. Undefined for any other rollout. */

@@ -22,7 +22,7 @@ import {
   currentCause,
   findApprover,
   hasNewUrgentMark,
-  hasRevokedSecret,
+  hasRevokedVersion,
   isActive,
   isRevert,
   liveRevision,
@@ -107,7 +107,7 @@ function isNeverHeld(snapshot: Snapshot, fleet: FleetSituation, revision: Revisi
   // nothing about the old value.
   const pods = snapshot.pods.filter((pod) => !runsCandidate(pod, snapshot));
   const withoutRelease = { ...snapshot, pods, releases: [] };
-  return hasRevokedSecret(snapshot, snapshot.stable) || isNeededNow(withoutRelease);
+  return hasRevokedVersion(snapshot, snapshot.stable) || isNeededNow(withoutRelease);
 }
 
 /** The open wave is complete, and only a person can open the next one. */

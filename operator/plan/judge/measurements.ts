@@ -60,12 +60,16 @@ export function canaryPods(view: View): readonly TargetPod[] {
 
 /**
  * The uids of the pods on stable, with which the gates compare the canaries. They include "spares":
- * detached pods that still serve on stable (see pods/spare.ts).
+ * detached pods that still serve on stable (see pods/spare.ts). If an outage has lost stable, the
+ * pods that keep their content stand for it.
  */
 export function controlPods(snapshot: Snapshot): readonly Uid[] {
   if (snapshot.stable === null) return [];
+  const isLost = snapshot.revoked?.get(snapshot.stable)?.some((it) => it.isLost);
+  const keepsContent = (pod: TargetPod) => pod.running !== null && !runsCandidate(pod, snapshot);
+  const older = isLost ? startedPods(snapshot.pods).filter(keepsContent) : stablePods(snapshot);
   // A pod with an open assignment may be leaving stable.
-  const onStable = stablePods(snapshot).filter(({ asked }) => asked === null);
+  const onStable = older.filter(({ asked }) => asked === null);
   return [...onStable.map(({ uid }) => uid), ...listSpares(snapshot)];
 }
 

@@ -23,7 +23,7 @@ import {
   startingUntil,
   timeoutMs,
 } from '../pods/index.ts';
-import { hasRevokedSecret, type View } from '../state/index.ts';
+import { hasRevokedVersion, type View } from '../state/index.ts';
 import { bootsOnCandidate } from './new-release-pods.ts';
 import { replaceForReleases } from './release.ts';
 import { comingUpUntil } from './reload-budget.ts';
@@ -38,7 +38,7 @@ export function assignToSidecars(
   // A new pod that gets no assignment starts on `<source>-stable`, which has no revoked value.
   const running = new Map(view.situation.pods.map((pod) => [pod.uid, pod.running?.revision]));
   return reloads.filter(
-    ({ uid, revision }) => !hasRevokedSecret(view, revision) || running.get(uid) === revision,
+    ({ uid, revision }) => !hasRevokedVersion(view, revision) || running.get(uid) === revision,
   );
 }
 

@@ -7,7 +7,7 @@ import { plan } from '../steps/index.ts';
 
 for (const [fields, ageMs, count, what] of [
   [{ mayBeOlder: true }, 0, 1, 'is replaced if it has started on that edit'],
-  [{}, 0, 0, 'stays if it has started after the revert'],
+  [{ mayBeOlder: false, hasUnprovedEdit: false }, 0, 0, 'stays if it has started after the revert'],
   [{ mayBeOlder: true, blocked: 'it holds state' }, 0, 0, 'stays if a restart could do harm'],
   [{ mayBeOlder: true }, 3_600_000, 0, 'stays if it has started long before the edit'],
 ] as const)
@@ -18,6 +18,8 @@ for (const [fields, ageMs, count, what] of [
     await fake.runs(10);
     fake.cluster.webhook = 'answers';
     fake.text = 'good 1';
+    // The pod stays until the test asks the planner.
+    fake.cluster.refused = ['patch', 'delete'];
     await fake.runs(10);
     assert.deepEqual([fake.progress?.outcome, fake.with('live')], ['RolledBack', 1]);
 

@@ -16,7 +16,6 @@ import {
   isFailing,
   isPinnedTo,
   isServing,
-  isSince,
   missedItsPin,
   PIN_RETRY_MS,
   readsAllOf,
@@ -31,12 +30,8 @@ import {
   liveRevision,
   type Snapshot,
   type View,
-  wasGivenUp,
 } from '../state/index.ts';
 import { limitReplacements } from './limits.ts';
-
-/** An edit is usually in the sources for a few seconds before its rollout begins. */
-const BEFORE_ROLLOUT_MS: Millis = 60_000;
 
 /** Pods that are replaced one at a time, and when the next one is due. */
 type PodQueue = Pick<Unpinned, 'pods' | 'nextTestAt'>;
@@ -57,59 +52,36 @@ export function harmedUnpinnedPod(snapshot: Snapshot): readonly TargetPod[] {
 
 /** The pods that started on the last refused or reverted edit, and when the next one is due. */
 export function findOnRefusedContent(snapshot: Snapshot): PodQueue | null {
-  const { source, stable, owners } = snapshot;
-  const failure = lastFailure(snapshot) ?? findRevertedEdit(snapshot);
-  if (failure === undefined || failure.revision === stable) return null;
-  const pods = snapshot.pods.filter(
-    (pod) => missedItsPin(pod) && mayHaveRead(snapshot, pod, failure),
-  );
+  const { source, stable, candidate, owners, state, now } = snapshot;
+  const live = liveRevision(source);
+  const isReverted = live === stable;
+  const failure = lastFailure(snapshot);
+  const hasDroppedEdit =
+    failure === undefined ? isReverted && candidate === null : failure.revision !== stable;
+  if (live === null || !hasDroppedEdit) return null;
+  const hasIt = ({ pin, bornAt }: TargetPod) => {
+    // A pod from before the present stable only has to catch up.
+    if (!pin?.hasUnprovedEdit || bornAt <= (state.stable?.since ?? 0)) return false;
+    // If a later edit has replaced the dropped one, only a pod from before that edit can have it.
+    return live === failure?.revision || pin.mayBeOlder === true;
+  };
+  const pods = snapshot.pods.filter((pod) => missedItsPin(pod) && hasIt(pod));
   if (pods.length === 0) return null;
 
   // A pod on the refused content may be the last one that serves.
   const onStable = snapshot.pods.filter((pod) => isPinnedTo(pod, stable));
   if (!onStable.some(isServing) && onStable.some((pod) => isFailing(pod, snapshot))) return null;
 
-  const outageBeganAt = Math.min(failure.at, ...pods.map(({ bornAt }) => bornAt));
+  const outageBeganAt = Math.min(failure?.at ?? now, ...pods.map(({ bornAt }) => bornAt));
   // `outage` is null once a newer pod has got a pin, which shows that the webhook is back.
   const outage = unpinnedSince(snapshot.pods, outageBeganAt);
   const isWebhookBack = outage === null;
   // After a revert, even a successor without a pin gets the right content.
-  const isReverted = liveRevision(source) === stable;
-  if (isWebhookBack || isReverted) return { pods, nextTestAt: snapshot.now };
+  if (isWebhookBack || isReverted) return { pods, nextTestAt: now };
   // The successor may read the refused content again. With a surge, the old pod serves meanwhile.
   const canSurge = ({ owner }: TargetPod) =>
     owners.some(({ name, surge }) => name === owner && surge > 0);
   return { pods: pods.filter(canSurge), nextTestAt: outage.nextTestAt };
-}
-
-/** The `revision` of a reverted edit is not stored. */
-type DroppedEdit = { readonly revision?: Revision; readonly at: Millis };
-
-/** The sources went back to stable before the last rollout had a verdict. */
-function findRevertedEdit({ source, stable, rollout }: Snapshot): DroppedEdit | undefined {
-  const isReverted = wasGivenUp(rollout) && liveRevision(source) === stable;
-  return isReverted && rollout.startedAt !== null ? { at: rollout.startedAt } : undefined;
-}
-
-/** Whether a pod without a pin started while the sources had the content that then failed. */
-function mayHaveRead(
-  { source, state, rollout }: Snapshot,
-  pod: TargetPod,
-  failure: DroppedEdit,
-): boolean {
-  if (source.kind !== 'present') return false;
-  // The failed edit came shortly before its rollout, and after the present stable.
-  const earliestEditAt = Math.max(
-    (rollout.startedAt ?? 0) - BEFORE_ROLLOUT_MS,
-    state.stable?.since ?? 0,
-  );
-  if (pod.bornAt <= earliestEditAt) return false;
-
-  const startedBeforeLastEdit = pod.pin?.mayBeOlder === true;
-  const isStillLive = source.revision === failure.revision;
-  // If a later edit has replaced the failed content, only a pod from before that edit can have it.
-  if (!isStillLive) return startedBeforeLastEdit;
-  return !startedBeforeLastEdit || isSince(pod.bornAt, failure.at);
 }
 
 /**

@@ -17,11 +17,11 @@ import {
   runsStable,
 } from '../pods/index.ts';
 import { isUnbounded, openReleases } from '../releases/index.ts';
-import { hasCandidate, hasRevokedSecret, type Release, type View } from '../state/index.ts';
+import { hasCandidate, hasRevokedVersion, type Release, type View } from '../state/index.ts';
 
 /** The pods that get no assignment for now. */
 export function podsThatSkipStable(view: View): readonly TargetPod[] {
-  if (hasRevokedSecret(view, view.stable))
+  if (hasRevokedVersion(view, view.stable))
     return view.pods.filter((pod) => countedRevision(pod) !== view.stable);
   if (view.replacesPods) return [];
   // The Ready pods that would otherwise reload stable. A "superseded" revision is neither stable

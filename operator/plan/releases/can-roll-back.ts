@@ -17,7 +17,7 @@ import {
   currentRestart,
   digestSpecs,
   hasExpiredCertificate,
-  hasRevokedSecret,
+  hasRevokedVersion,
   isActive,
   type Release,
   type Snapshot,
@@ -50,7 +50,7 @@ export function canRestoreStable(snapshot: Snapshot): boolean {
   // A restart does not change the target, so there is nothing to restore.
   if (currentRestart(rollout) !== null) return false;
   if (hasExpiredCertificate(snapshot, stable)) return false;
-  if (hasRevokedSecret(snapshot, stable)) return false;
+  if (hasRevokedVersion(snapshot, stable)) return false;
   if (findKeptImages(snapshot).length > 0) return false;
   if (isOldSpecLost(snapshot) && servesOnlyOnNewSpec(snapshot)) return false;
   if (isOneWay(rollout.noWaves)) return false;

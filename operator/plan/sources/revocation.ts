@@ -10,6 +10,8 @@ export type OldSecret = {
   readonly isLive: boolean;
   /** An earlier reconcile has revoked the value for good. */
   readonly wasRevoked: boolean;
+  /** The serving pods have left this version behind. Only this also applies to a ConfigMap. */
+  readonly isLost: boolean;
   /** The policy has lost its status, and no record says that the new value was being held back. */
   readonly isRestored: boolean;
   /** The Secret has an edit with an unused annotation `fleetreload.dev/urgent`. */
@@ -22,7 +24,7 @@ type UrgencyRules = { readonly needsApproval: boolean; readonly isExplicitlyAllo
 
 /** `whileNamed`: the value is revoked only while the newest template names the deleted Secret. */
 export function judgeOldSecret(
-  { isLive, wasRevoked, isRestored, hasUrgentEdit, isDeleted }: OldSecret,
+  { isLive, wasRevoked, isLost, isRestored, hasUrgentEdit, isDeleted }: OldSecret,
   urgency: UrgencyRules,
 ): 'valid' | 'revoked' | 'whileNamed' {
   // Only the user brings a value back, by writing it into the Secret.
@@ -30,7 +32,7 @@ export function judgeOldSecret(
   // A revocation gives new pods the edit at once. The editor's own mark must not replace an
   // approval.
   const mayRevokeByMark = urgency.isExplicitlyAllowed || !urgency.needsApproval;
-  if (wasRevoked || isRestored || (hasUrgentEdit && mayRevokeByMark)) return 'revoked';
+  if (wasRevoked || isLost || isRestored || (hasUrgentEdit && mayRevokeByMark)) return 'revoked';
   // A tool may delete the old Secret just before it applies the template with the new one.
   return isDeleted ? 'whileNamed' : 'valid';
 }

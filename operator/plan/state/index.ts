@@ -61,7 +61,7 @@ export {
   hasExpiredCertificate,
   hasNewUrgentMark,
   hasReplicaSets,
-  hasRevokedSecret,
+  hasRevokedVersion,
   liveRevision,
   type PodAnswer,
   pendingEdit,

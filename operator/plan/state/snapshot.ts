@@ -143,14 +143,19 @@ export function hasExpiredCertificate(
   return expiresAt !== undefined && now >= expiresAt;
 }
 
-/** The revision has a Secret's old value that no further pod may get, as after an urgent edit. */
-export function hasRevokedSecret(facts: Facts, revision: Revision | null): boolean {
+/** The revision has a version that no further pod may get, as after an urgent edit or an outage. */
+export function hasRevokedVersion(facts: Facts, revision: Revision | null): boolean {
   return sayRevoked(facts, revision).length > 0;
 }
 
 export function sayRevoked({ revoked }: Facts, revision: Revision | null): readonly Reason[] {
-  const names = revoked?.get(revision ?? '') ?? [];
-  return names.length === 0 ? [] : [{ reason: 'SecretRevoked', names: firstNames(names) }];
+  const versions = Map.groupBy(revoked?.get(revision ?? '') ?? [], ({ isLost }) =>
+    isLost ? ('StableLost' as const) : ('SecretRevoked' as const),
+  );
+  return [...versions].map(([reason, own]) => ({
+    reason,
+    names: firstNames([...new Set(own.map(({ name }) => name))]),
+  }));
 }
 
 export function withReasons(

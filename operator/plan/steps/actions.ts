@@ -10,7 +10,7 @@ import { evictedCanaries } from '../judge/index.ts';
 import {
   currentRestart,
   hasCandidate,
-  hasRevokedSecret,
+  hasRevokedVersion,
   isActive,
   type Rollout,
   type State,
@@ -132,7 +132,7 @@ export function whyActionRefused(
   if (!isActive(rollout)) return `the rollout has ended: ${rollout.outcome ?? 'it never began'}`;
   if (action === 'abort' && currentRestart(rollout))
     return 'its content is stable already: pause the rollout, or undo or revert the last change';
-  if (action === 'abort' && hasRevokedSecret(view, view.stable))
+  if (action === 'abort' && hasRevokedVersion(view, view.stable))
     return sayNoWayBack(view, view.stable);
   if (action === 'abort' || action === 'pause') return null;
   return whyWaveCannotOpen(view, action, wave);

@@ -63,8 +63,10 @@ function trackSeen(situation: Situation, { stable }: Progress) {
  * When a leader first saw an edit that the sources' revision contains. For example, web-config is
  * held, and a Secret changes later. The new revision still has the edit of web-config.
  */
-export function firstSeenAt(situation: Situation, revision: Revision): Millis {
-  const { progress, oldestEditAt = Infinity, now } = situation;
+export function firstSeenAt(
+  { progress, oldestEditAt = Infinity, now }: Pick<Situation, 'progress' | 'oldestEditAt' | 'now'>,
+  revision: Revision,
+): Millis {
   const seen = progress?.edit?.seen;
   return seen && (seen.revision === revision || oldestEditAt <= seen.at) ? seen.at : now;
 }

@@ -24,7 +24,7 @@ import {
   startedPods,
 } from '../pods/index.ts';
 import { waitingReleases } from '../releases/index.ts';
-import { hasRevokedSecret, type StepResult, type View, withReasons } from '../state/index.ts';
+import { hasRevokedVersion, type StepResult, type View, withReasons } from '../state/index.ts';
 
 /**
  * Adds the pods that have not caught up with stable to `reasons`. It also adds the pause, freeze or
@@ -56,7 +56,7 @@ function describePodsBehind(view: View, stable: Revision): readonly string[] {
   const mayReload = currentStop(view) === null && whyReloadsWait(view, behind) === null;
   const keptOffStable = new Set(podsThatSkipStable(view));
   const described = behind.flatMap((pod) =>
-    keptOffStable.has(pod) && !hasRevokedSecret(view, stable)
+    keptOffStable.has(pod) && !hasRevokedVersion(view, stable)
       ? `${pod.name} is waiting because the pods on stable are crashing`
       : (whyBehind(view, pod, mayReload) ?? []),
   );

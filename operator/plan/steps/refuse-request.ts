@@ -6,7 +6,7 @@ import { holdsOnlyTheEdit } from '../holds/index.ts';
 import {
   findFailure,
   hasExpiredCertificate,
-  hasRevokedSecret,
+  hasRevokedVersion,
   isChangingTarget,
   liveRevision,
   pendingEdit,
@@ -50,7 +50,7 @@ function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string |
   if (missing !== null) return missing;
   if (hasExpiredCertificate(view, revision))
     return `${revision} has a certificate that has expired`;
-  if (hasRevokedSecret(view, revision)) return sayNoWayBack(view, revision);
+  if (hasRevokedVersion(view, revision)) return sayNoWayBack(view, revision);
   if (stable === null)
     return 'the policy needs a stable revision before it can go to another revision';
   if (revision === stable) {
@@ -69,9 +69,11 @@ function whyNoUndo(view: View, { revision, missing }: RevisionRequest): string |
   return wasStable(view, revision) ? null : whyStopped(view);
 }
 
-/** Refuses a return to a revision with a revoked Secret. */
+/** Refuses a return to a revision with a revoked version. */
 export function sayNoWayBack(view: View, revision: Revision | null): string {
-  return `${sayReasons(sayRevoked(view, revision))}. Write a value that works into the Secret`;
+  const reasons = sayRevoked(view, revision);
+  const source = reasons.every(({ reason }) => reason === 'SecretRevoked') ? 'Secret' : 'source';
+  return `${sayReasons(reasons)}. Write a value that works into the ${source}`;
 }
 
 /**

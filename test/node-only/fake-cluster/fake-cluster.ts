@@ -10,13 +10,14 @@ import type {
   Source,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import { type RevokedVersion } from '../../../lib/model/source-table.ts';
+import { type RevokedVersion, type SourceRecord } from '../../../lib/model/source-table.ts';
 import {
   digestOf,
   type RevisionContent,
   revisionOf,
   type SourceContent,
 } from '../../../lib/sources/content.ts';
+import { isRevoked } from '../../../lib/sources/revisions.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { Template } from '../../../lib/workloads/templates.ts';
 import type { Workload } from '../../../lib/workloads/workloads.ts';
@@ -39,6 +40,7 @@ import { writeSets } from './kubernetes.ts';
 import { isSameData } from './same-data.ts';
 import { App, aTemplate, Cluster, REFUSAL } from './settings.ts';
 import type { AppReload, PodFiles } from './sidecars.ts';
+import { findLost, recordSources } from './source-table.ts';
 
 /**
  * How the pods get config: `scripted-pods.ts` or `replaced-pods.ts`. A driver has no state of its
@@ -88,6 +90,12 @@ export class FakeCluster {
   leaderSince = 0;
   isCaughtUp = false;
   isWebhookAway = false;
+  /** Nothing is reconciled or held until `takeOver`. The webhook goes by the status. */
+  isLeaderAway = false;
+  /** These three are parts of the status: see source-table.ts. */
+  table: readonly SourceRecord[] = [];
+  lost: readonly RevokedVersion[] = [];
+  knownTemplates: readonly string[] | undefined;
   wasOff = false;
   sourceBeforeOff: string | undefined;
   blockedWebhookPort: number | undefined;
@@ -155,6 +163,8 @@ export class FakeCluster {
   readonly failedProbes = new Map<string, number>();
   /** By uid: the text with which the app started. */
   readonly startedOn = new Map<string, string>();
+  /** By uid: what a pod without a pin has read from the ConfigMap as it started. */
+  readonly liveTexts = new Map<string, string>();
   /** Values of Secret db that no further pod may get. */
   revoked: readonly RevokedVersion[] = [];
   /** The pods of other workloads in the namespace. */
@@ -210,7 +220,8 @@ export class FakeCluster {
       digests: digestRevisions([...this.contents.values()], this.mounted),
       ...observed,
       ...describeNamespacePods(observed.pods, () => [...this.pods, ...this.listNeighbours()], now),
-      ...(this.revoked.length > 0 && describeRevoked(this.revoked, [...this.contents.values()])),
+      ...describeRevoked(this.allRevoked, [...this.contents.values()]),
+      knownTemplates: this.knownTemplates,
     };
   }
 
@@ -220,6 +231,7 @@ export class FakeCluster {
    */
   reconcile(dies = false): Plan & { readonly news: readonly Assignment[] } {
     const { progress: before, message, pods } = this;
+    this.lost = findLost(this);
     this.noteEdit();
     const situation = this.situation();
     const planned = this.planAndKeep(situation);
@@ -234,6 +246,7 @@ export class FakeCluster {
     this.last = planned;
     this.reconciledInputs = null;
     this.progress = progress;
+    recordSources(this, situation, planned);
     if (message !== this.message) this.log(`${progress.phase}: ${this.message}`);
     // A new rollout has a new Reload, without actions.
     if (progress.rollout !== before?.rollout) this.actions = null;
@@ -274,6 +287,7 @@ export class FakeCluster {
    */
   takeOver(isCaughtUp = false): void {
     this.leaderSince = this.now;
+    this.isLeaderAway = false;
     this.isCaughtUp = isCaughtUp;
     this.slots = createSlots({ now: () => this.now });
     this.measured = null;
@@ -339,7 +353,8 @@ export class FakeCluster {
 
   /** Whether the webhook limits the pace of a release. */
   get isBounding(): boolean {
-    return this.policy.releases !== 'None' && !this.isLeaving && this.cluster.webhook === 'answers';
+    const isEnforced = this.cluster.webhook === 'answers' && !this.isLeaderAway;
+    return this.policy.releases !== 'None' && !this.isLeaving && isEnforced;
   }
 
   /**
@@ -366,6 +381,27 @@ export class FakeCluster {
   set secret(secret: string | null) {
     this.secretEditedAt = this.now;
     this.write(this.text, secret);
+  }
+
+  get allRevoked(): readonly RevokedVersion[] {
+    return [...this.revoked, ...this.lost];
+  }
+
+  /** Null for scripted pods. The API server writes the times of edits in whole seconds. */
+  readSources() {
+    if (this.live === null) return null;
+    const timeOf = (at: number) => Math.floor((at + this.cluster.serverAheadMs) / 1000) * 1000;
+    const editedAt = new Map([
+      ['ConfigMap/web', timeOf(this.textEditedAt)],
+      ['Secret/db', timeOf(this.secretEditedAt)],
+    ]);
+    return {
+      kind: 'present',
+      revision: this.live,
+      observed: [],
+      changedBy: null,
+      editedAt,
+    } as const;
   }
 
   private write(text: string, secret: string | null): void {
@@ -417,6 +453,10 @@ export class FakeCluster {
       progress,
       now,
     });
+    if (revision.sources.some((it) => isRevoked(this.lost, it))) {
+      this.source = { kind: 'present', revision: live.name, includesRenewal: true };
+      return;
+    }
     if (!contents.has(revision.name))
       contents.set(revision.name, { ...revision, text: stable?.text ?? '', secret: live.secret });
     this.source = { kind: 'present', revision: revision.name, ...traits };
@@ -434,7 +474,7 @@ export class FakeCluster {
     ]);
     const failsPreflight = () => false;
     const alone = findSecretsAlone({ progress, stable, live, editedAt, mounted, failsPreflight });
-    if (alone === undefined) {
+    if (alone === undefined || alone.revision.sources.some((it) => isRevoked(this.lost, it))) {
       if (source.hidesEdit) this.source = { kind: 'present', revision: live.name };
       return;
     }

@@ -8,6 +8,7 @@ import type { Plan } from '../../../lib/model/situation.ts';
 import { isRevoked, pinnedName } from '../../../lib/sources/revisions.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import { type Template, templateName } from '../../../lib/workloads/templates.ts';
+import { chooseStart } from '../../../operator/plan/sources/index.ts';
 import { loadedText, startApp } from './app-reads.ts';
 import type { FakeCluster } from './fake-cluster.ts';
 import { isAppReady, observeParts, runOtherPart } from './other-part.ts';
@@ -115,7 +116,7 @@ function writeSet(
     if (before.name !== name) return before;
     const { bound: _, ...unbounded } = before;
     const set = changes === null ? before : { ...unbounded, ...changes };
-    const bound = fake.cluster.webhook === 'answers' ? set.bound : undefined;
+    const bound = fake.cluster.webhook === 'answers' && !fake.isLeaderAway ? set.bound : undefined;
     let size = requestedSize;
     if (bound !== undefined) {
       // A cap stops growth, but does not shrink the set. Any other bound is a floor.
@@ -191,18 +192,20 @@ function syncDeployment(fake: FakeCluster): void {
  * revision that the operator's real slot code chooses.
  */
 async function makePod(fake: FakeCluster, spec: string, name?: string): Promise<void> {
-  const { cluster, controller, workload, slots, secret, now } = fake;
+  const { cluster, controller, workload, secret, now } = fake;
   const uid = `${workload.owner.name}-${++controller.made}`;
   const template = templateName(workload.owner, spec);
   // No reconcile runs while this pod is being made, so the webhook does not wait for one.
   const pin =
     cluster.webhook === 'answers' && !fake.onlyReloads
-      ? ((await slots.take('web', { template, isHurried: true })) ?? pinFromStatus(fake, uid))
+      ? await choosePin(fake, template, uid)
       : null;
-  const readsSecretLive = pin === null || pin.sources.some((it) => isRevoked(fake.revoked, it));
-  const pinnedSecret = readsSecretLive ? null : fake.contents.get(pin.revision)?.secret;
+  const isLive = (kind: string) =>
+    pin === null || pin.sources.some((it) => it.kind === kind && isRevoked(fake.allRevoked, it));
+  const [readsTextLive, readsSecretLive] = [isLive('ConfigMap'), isLive('Secret')];
+  const pinnedSecret = readsSecretLive ? null : fake.contents.get(pin?.revision ?? '')?.secret;
   fake.startedWith.set(uid, pinnedSecret ?? secret);
-  if (pin !== null && !fake.hasRestartOn)
+  if (pin !== null && !readsTextLive && !fake.hasRestartOn)
     fake.files.set(uid, { revision: pin.revision, at: now, proof: 'Booted' });
   const pod: Pod = {
     uid,
@@ -220,25 +223,31 @@ async function makePod(fake: FakeCluster, spec: string, name?: string): Promise<
     managed: false,
     containers: [],
     refersTo: [
-      `ConfigMap/${pin === null ? 'web' : pinnedName('web', pin.sources[0]?.digest)}`,
+      `ConfigMap/${readsTextLive ? 'web' : pinnedName('web', pin?.sources[0]?.digest)}`,
       ...(secret === null
         ? []
-        : [`Secret/${readsSecretLive ? 'db' : pinnedName('db', pin.sources[1]?.digest)}`]),
+        : [`Secret/${readsSecretLive ? 'db' : pinnedName('db', pin?.sources[1]?.digest)}`]),
     ],
     ...(fake.hasRestartOn && fake.app.probe !== null && observeProbe(fake.app.probe)),
     ...(pin !== null && { slot: pin.slot }),
-    ...(pin !== null && readsSecretLive && { hasLiveSecret: true }),
+    ...(pin !== null && (readsTextLive || readsSecretLive) && { hasLiveSecret: true }),
     ...(cluster.webhook === 'refuses' && { unpinnable: 'it reads other keys' }),
   };
   if (cluster.lateMs > 0) controller.coming.push({ pod, at: now + cluster.lateMs });
   else fake.pods = [...fake.pods, pod];
 }
 
-/** If no reconcile of this leader has succeeded, the webhook takes stable from the status. */
-function pinFromStatus({ failingSince, contents, progress }: FakeCluster, slot: string) {
-  const stable = contents.get(progress?.stable ?? '');
-  if (failingSince === null || stable === undefined) return null;
-  return { revision: stable.name, sources: stable.sources, slot };
+/** Without a leader, or if none of its reconciles has succeeded, the status decides. */
+async function choosePin(fake: FakeCluster, template: string, slot: string) {
+  const { isLeaderAway, failingSince, contents, progress, knownTemplates: templates } = fake;
+  const grant = isLeaderAway ? null : await fake.slots.take('web', { template, isHurried: true });
+  if (grant !== null || progress === null || (!isLeaderAway && failingSince === null)) return grant;
+  const isLiveKeptOut = (progress.edit?.verdict ?? 'free') !== 'free';
+  const start = isLeaderAway
+    ? chooseStart({ progress, isLiveKeptOut, templates }, template, 'pinned')
+    : 'stable';
+  const content = start === 'live' ? undefined : contents.get(progress[start] ?? '');
+  return content === undefined ? null : { revision: content.name, sources: content.sources, slot };
 }
 
 /** Containers start. They end or become Ready, depending on the config that they read. */
@@ -290,7 +299,9 @@ function runPod(fake: FakeCluster, pod: Pod, now: number): Pod {
     fake.contents.get(reload?.from.revision ?? '')?.text ??
     loadedText(fake, pod) ??
     fake.textOf(pod);
-  const text = pinned === 'live' ? fake.text : pinned;
+  if (pinned === 'live' && (!app.readsOnce || pod.readySince === undefined))
+    fake.liveTexts.set(pod.uid, fake.text);
+  const text = pinned === 'live' ? (fake.liveTexts.get(pod.uid) ?? fake.text) : pinned;
   // The template `v2 needs 2` starts only on config that contains a 2.
   const requiredText = / needs ([^#]*)/.exec(pod.templateHash ?? '')?.[1] ?? '';
   if (!text.includes(requiredText)) return pod;

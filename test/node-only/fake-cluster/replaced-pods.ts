@@ -91,6 +91,7 @@ async function playSecond(fake: FakeCluster): Promise<void> {
 
 /** As the operator does: only after a change, or when the last plan's timer is due. */
 export function reconcileIfDue(fake: FakeCluster): void {
+  if (fake.isLeaderAway) return;
   const inputs = watchedInputs(fake);
   const isTimerDue = fake.now >= (fake.last?.wakeAt ?? Number.POSITIVE_INFINITY);
   if (!isTimerDue && isSameData(inputs, fake.reconciledInputs)) {
@@ -162,8 +163,9 @@ function observe(fake: FakeCluster): ReturnType<Driver['observe']> {
     hasRevoked:
       fake.contents
         .get(progress?.stable ?? '')
-        ?.sources.some((it) => isRevoked(fake.revoked, it)) === true,
-    editedAt: new Map(),
+        ?.sources.some((it) => isRevoked(fake.allRevoked, it)) === true,
+    editedAt: fake.readSources()?.editedAt ?? new Map(),
+    table: fake.table,
     stable: progress?.stable ?? null,
     candidate: progress?.candidate ?? null,
     canaryTemplates: findCanaryTemplates(progress, pods),

@@ -125,6 +125,8 @@ export class App {
   fits = (_text: string, _secret: string | null): boolean => true;
   /** Whether the app's readiness probe passes with that config. */
   passesProbe = (_text: string): boolean => true;
+  /** A pod without a pin reads the ConfigMap only until it is Ready. */
+  readsOnce = false;
   /** Config with which no pod is Ready any more. */
   poison: string | null = null;
   /** Uids of pods that are not Ready until they are made again. */

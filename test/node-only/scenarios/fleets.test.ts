@@ -688,7 +688,9 @@ test('without a leader, a new pod does not read a stopped change', async () => {
   shops.edit('bad 2');
   await shops.runs(200);
   const progress = b.progress ?? assert.fail();
-  const isLiveKeptOut = keepsLiveOut({ status: { memory: { progress } } } as ReloadPolicy);
+  const isLiveKeptOut = keepsLiveOut({
+    status: { memory: { progress } },
+  } as unknown as ReloadPolicy);
   const known = { progress, isLiveKeptOut, templates: ['v1'] };
   assert.equal(chooseStart(known, 'v2', 'pinned'), 'stable');
 });

@@ -78,6 +78,7 @@ async function createTestApp(
   if (given.has('secret') || given.has('password')) fake.secret = 'first';
   fake.isSecretRenewed = !given.has('password');
   if (given.has('mounted')) fake.mounted.add('Secret/db');
+  fake.app.readsOnce = given.has('reads-once');
   fake.isGenerated = given.has('label');
   if (given.has('holds-state')) fake.harm = kind === 'StatefulSet' ? kind : 'HoldsState';
   if (given.has('fits'))
@@ -382,6 +383,9 @@ async function perform(
       return;
     case 'reconcile':
       fake.reconcile();
+      return;
+    case 'outage':
+      fake.isLeaderAway = true;
       return;
     case 'leader':
       fake.takeOver();

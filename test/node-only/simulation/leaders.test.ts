@@ -6,6 +6,7 @@
  * The world is that of the sidecar simulation, so its other promises are checked, too.
  */
 
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
 import { GENERATED_LABEL } from '../../../lib/workloads/pod-marks.ts';
@@ -47,6 +48,29 @@ for (const variant of ['written', 'generated'] as const)
       (_, script) => play(script, variant === 'generated'),
     ));
 testFloors(armed, seeds);
+
+test("a generated policy's pods do not go back if an edit follows one that no leader saw (I34)", async () => {
+  const context = createContext();
+  const settings = { kubeletSeconds: [2, 2, 2] };
+  const mounts = await begin(context, settings, true);
+  const listTexts = () => [...context.pods.values()].map(({ app }) => app.runs);
+  const run = async (seconds: number, check = () => {}) => {
+    for (const end = context.time.now() + seconds * 1000; context.time.now() < end; check()) {
+      const [line] = due(context).filter(
+        (it) => context.leader !== null || !it.startsWith('elect'),
+      );
+      await happen(context, line ?? 'tick 1000');
+      if (line === undefined) for (const playSecond of mounts) playSecond();
+    }
+  };
+  for (const line of ['crash leader', 'edit good-1']) await happen(context, line);
+  await run(200);
+  assert.deepEqual(listTexts(), ['good-1', 'good-1', 'good-1']);
+  for (const line of ['edit faulty-2', 'elect']) await happen(context, line);
+  await run(300, () => assert.ok(!listTexts().includes('good-0'), listTexts().join()));
+  assert.deepEqual(listTexts().toSorted(), ['faulty-2', 'good-1', 'good-1']);
+  reportFailure(context);
+});
 
 function drawSettings(script: Script) {
   const random = seeded(script.seed);
@@ -110,7 +134,11 @@ async function play(script: Script, isGenerated: boolean): Promise<void> {
 }
 
 /** All pods run good-0. Returns what the kubelets and the live followers do in each second. */
-async function begin(context: Context, settings: Settings, isGenerated: boolean) {
+async function begin(
+  context: Context,
+  settings: Pick<Settings, 'kubeletSeconds'>,
+  isGenerated: boolean,
+) {
   context.hasTraffic = true;
   await happen(context, 'create');
   const policy = policyIn(context.api);
