@@ -42,7 +42,7 @@ import { createAutoscalerWait } from './webhook/await-autoscaler.ts';
 import { createDeferrals } from './webhook/defer-pods.ts';
 import { endBounds } from './webhook/end-bounds.ts';
 import { createPolicyFinder } from './webhook/find-policies.ts';
-import { createFixNotice } from './webhook/fixed-edits.ts';
+import { createFixCheck, createFixNotice } from './webhook/fixed-edits.ts';
 import { createHolding } from './webhook/hold-workloads.ts';
 import { CA, followSecret, servingIn, TOKEN } from './webhook/keys.ts';
 import { createPinning } from './webhook/pinning.ts';
@@ -221,15 +221,18 @@ function createReviewer(
     timeoutMs: LEADER_TIMEOUT_MS,
   });
   const knownPolicies = (policyNamespace?: string) => policiesIn(policies.list(policyNamespace));
+  const isFixed = createFixCheck({ kube, token: () => access()?.token ?? null, clock });
   const holding = createHolding({
     askHold,
     askFailing,
+    isFixed,
     policies: knownPolicies,
     kube,
     now: Date.now,
   });
   const boundSweeper = endBounds({
     askFailing,
+    isFixed,
     policies: knownPolicies,
     knowsPolicies: () => reflectors.missing().length === 0,
     scopes: options.namespaces ?? [null],
@@ -249,7 +252,7 @@ function createReviewer(
       list: (policyNamespace) => listPolicies(kube, policyNamespace, LIST_TIMEOUT_MS, classes.get),
       clock,
     }),
-    noticeFixes: createFixNotice({ kube, token: () => access()?.token ?? null, clock }),
+    noticeFixes: createFixNotice(isFixed, clock.now),
     pin: createPinning({ askSlot, newSlot: randomUUID }),
     askFailing,
     beginDeferral: createDeferrals({ known: knownPolicies, askDefer, clock }),

@@ -23,7 +23,7 @@ import {
 type Scope = { readonly everywhere?: boolean | undefined; readonly system?: string | undefined };
 
 const WITHOUT_LEADER =
-  'Edits do not roll out, new pods may get old config, and the status is out of date';
+  'Edits do not roll out, new pods may get old config, and the status is out of date. A held release needs kubectl reload off';
 
 const NOT_INSTALLED =
   'has no leader, because no operator is installed. New pods read your sources, even a refused edit, and the status is out of date';

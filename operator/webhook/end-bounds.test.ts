@@ -18,6 +18,7 @@ test('without a leader, a bound is removed although writes hang in another names
   const { time, pass } = passingTime();
   endBounds({
     askFailing: async () => 'away',
+    isFixed: async () => false,
     knowsPolicies: () => true,
     policies: () => [],
     scopes: [null],

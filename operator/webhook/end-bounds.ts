@@ -7,7 +7,7 @@
  */
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { boundingPolicy } from '../../lib/inject/claim.ts';
+import { boundingPolicy, keepsLiveOut } from '../../lib/inject/claim.ts';
 import { type Kube, type KubeObject, listInPages, pathIn } from '../../lib/kube/client.ts';
 import { BY_NAMESPACE, createQueue, type Queue, type Time } from '../../lib/kube/queue.ts';
 import {
@@ -27,11 +27,14 @@ import {
 } from '../../lib/workloads/replica-sets.ts';
 import { workloadId } from '../../lib/workloads/workload-id.ts';
 import { endDetachedAtZero, findUnfinishedNamespaces } from './end-detached.ts';
+import type { IsFixed } from './fixed-edits.ts';
+import { findWaitingSet, wouldBeHeld } from './hold-without-leader.ts';
 import { blocksScaleUp, isAtZero, readOwner, readSets } from './read-owner.ts';
 import { type AskFailing, isReportedFailing, policyUidIn } from './slots/ask-slot.ts';
 
 type EndBoundsOptions = {
   readonly askFailing: AskFailing;
+  readonly isFixed: IsFixed;
   /** Without a namespace, it returns all policies. */
   readonly policies: (namespace?: string) => readonly ReloadPolicy[];
   /** False until the first list of policies has arrived. */
@@ -54,8 +57,9 @@ const SETS_PER_PAGE = 500;
 const POLL = '*';
 
 export function endBounds(options: EndBoundsOptions): Pick<Queue, 'stop'> {
-  const { askFailing, policies, knowsPolicies, scopes, kube, log, now, time } = options;
+  const { askFailing, isFixed, policies, knowsPolicies, scopes, kube, log, now, time } = options;
   let leaderSeenAt = now();
+  const isOutage = () => now() >= leaderSeenAt + OUTAGE_AFTER_MS;
   /** The newest task of each key. The next poll repeats a task that has failed. */
   const tasks = new Map<string, () => Promise<void>>();
   const queue: Queue = createQueue({
@@ -85,7 +89,7 @@ export function endBounds(options: EndBoundsOptions): Pick<Queue, 'stop'> {
     // A queued task was decided by the previous poll. The leader may have come back since.
     tasks.clear();
     if (failing !== 'away') leaderSeenAt = now();
-    if (now() >= leaderSeenAt + OUTAGE_AFTER_MS) {
+    if (isOutage()) {
       // Thousands of sets may be at rest. Without a leader, their next review drops the floor.
       const inRollout = `${BOUND_LABEL},${BOUND_LABEL}!=rest.0`;
       for (const scope of scopes) await sweep(scope, inRollout, () => true).catch(warn);
@@ -145,8 +149,17 @@ export function endBounds(options: EndBoundsOptions): Pick<Queue, 'stop'> {
     if (policy === null) return false;
     const hold = findStoredHold(policy, first.owner.key);
     const hasRefused = sets.some(({ isRefused }) => isRefused);
-    if (hold === undefined && !hasRefused) return false;
-    return await isStillHeld(first, hold);
+    if ((hold !== undefined || hasRefused) && (await isStillHeld(first, hold))) return true;
+    return isOutage() && keepsLiveOut(policy) && (await awaitsFix(policy, first));
+  }
+
+  /** The Deployment has got its template in this outage, and hold-workloads.ts has capped it. */
+  async function awaitsFix(policy: ReloadPolicy, set: BoundedSet): Promise<boolean> {
+    const workload = await readOwner(kube, set);
+    if (typeof workload === 'string') return workload === 'unknown';
+    if (workload.template === findStoredHold(policy, set.owner.key)?.template) return false;
+    const name = await findWaitingSet(kube, workload, LIST_TIMEOUT_MS);
+    return name !== null && (await wouldBeHeld(policy, { workload, name }, isFixed));
   }
 
   /**

@@ -19,7 +19,7 @@ import { listRefusedConfigMaps } from '../../lib/sources/refused-config-maps.ts'
 import { configMap } from '../../lib/sources/source-kinds.ts';
 import { GENERATED_LABEL } from '../../lib/workloads/pod-marks.ts';
 import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
-import { createFixNotice } from './fixed-edits.ts';
+import { createFixCheck, createFixNotice } from './fixed-edits.ts';
 import { createPinning } from './pinning.ts';
 import { createWebhook } from './webhook.ts';
 
@@ -98,7 +98,10 @@ function aWebhook(policy: ReloadPolicy, objects: Objects, token = 'token') {
     inject: (pod, policies) =>
       injectEach(pod, policies, { image: 'sidecar', pullSecrets: [], operator: 'operator:8443' }),
     policiesFor: async () => [policy],
-    noticeFixes: createFixNotice({ kube: { get } as never, token: () => token, clock }),
+    noticeFixes: createFixNotice(
+      createFixCheck({ kube: { get } as never, token: () => token, clock }),
+      clock.now,
+    ),
     pin: createPinning({ askSlot: async () => 'away', newSlot: () => 's' }),
     askFailing: async () => 'away',
     onAnswer: () => {},

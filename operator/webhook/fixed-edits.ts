@@ -14,7 +14,7 @@ import { listRecords, type RefusedContent } from '../../lib/model/source-table.t
 import type { Clock } from '../../lib/process/process.ts';
 import { hasChanged } from '../../lib/sources/refused-config-maps.ts';
 import { type SourceData, sourcePath } from '../../lib/sources/source-kinds.ts';
-import { type PodManifest, referencesIn } from '../../lib/workloads/pod-spec.ts';
+import { type PodManifest, type PodTemplate, referencesIn } from '../../lib/workloads/pod-spec.ts';
 import { templateOf } from '../../lib/workloads/templates.ts';
 import { findStart } from './apply-reads.ts';
 import { awaitUntil } from './await-until.ts';
@@ -33,6 +33,12 @@ export type NoticeFixes = (
     readonly timeLeftMs: () => number;
   },
 ) => Promise<readonly ReloadPolicy[]>;
+
+/** Whether all ConfigMaps of the policy's refused edit have changed, under the pod's names. */
+export type IsFixed = (policy: ReloadPolicy, pod: Referrer, timeoutMs: number) => Promise<boolean>;
+
+/** A pod, or its template. */
+type Referrer = Required<Pick<PodTemplate, 'spec'>> & PodTemplate;
 
 type FixOptions = {
   readonly kube: Pick<Kube, 'get'>;
@@ -59,32 +65,33 @@ const MAX_CACHE_ENTRIES = 10_000;
 /** The pods of a template share one answer for this long. */
 const SHARED_MS = 1_000;
 
-export function createFixNotice({ kube, token, clock }: FixOptions): NoticeFixes {
-  const limiter = createLimiter(MAX_READS);
-  const answers = createReadCache<boolean>(MAX_CACHE_ENTRIES, SHARED_MS, clock.now);
+export function createFixNotice(isFixed: IsFixed, now: () => number): NoticeFixes {
   return async (policies, pod, { isHurried, isRepeat, timeLeftMs }) => {
     // A repeated review must read, too: it may reach another replica, which would pin the pod.
     if (isHurried && !isRepeat) return policies;
-    const deadline = clock.now() + Math.min(MAX_READ_MS, timeLeftMs() / 2);
-    const refusing = findRefusing(policies, pod, clock.now());
-    if (refusing.length === 0) return policies;
-    const asNamedByPod = indexObjects(pod);
-    const template = templateOf(pod.metadata ?? {});
+    const deadline = now() + Math.min(MAX_READ_MS, timeLeftMs() / 2);
     const fixed = new Set<ReloadPolicy>();
-    for (const policy of refusing) {
-      const { namespace } = policy.metadata;
-      const refused = listRefused(policy).map(asNamedByPod);
-      const key = hash('sha256', JSON.stringify([namespace, template, refused]));
-      if (await readInTime(key, { namespace, refused, deadline })) fixed.add(policy);
-    }
-    return policies.map((it) => (fixed.has(it) ? asFree(it) : it));
+    for (const policy of findRefusing(policies, pod, now()))
+      if (await isFixed(policy, pod, deadline - now())) fixed.add(policy);
+    return fixed.size === 0 ? policies : policies.map((it) => (fixed.has(it) ? asFree(it) : it));
   };
+}
 
-  async function readInTime(key: string, search: Search): Promise<boolean> {
-    if (clock.now() >= search.deadline) return false;
-    const answer = answers(key, () => limiter.run(search.namespace, () => haveAllChanged(search)));
+export function createFixCheck({ kube, token, clock }: FixOptions): IsFixed {
+  const limiter = createLimiter(MAX_READS);
+  const answers = createReadCache<boolean>(MAX_CACHE_ENTRIES, SHARED_MS, clock.now);
+  return async (policy, pod, timeoutMs) => {
+    if (timeoutMs <= 0 || !hasRefusedConfigMaps(policy)) return false;
+    const { namespace } = policy.metadata;
+    const refused = listRefused(policy).map(indexObjects(pod));
+    const search = { namespace, refused, deadline: clock.now() + timeoutMs };
+    const key = hash(
+      'sha256',
+      JSON.stringify([namespace, templateOf(pod.metadata ?? {}), refused]),
+    );
+    const answer = answers(key, () => limiter.run(namespace, () => haveAllChanged(search)));
     return (await awaitUntil(answer, search.deadline, clock)) === true;
-  }
+  };
 
   /** A ConfigMap that cannot be read within the limits counts as unchanged: the edit stays out. */
   async function haveAllChanged({ namespace, refused, deadline }: Search): Promise<boolean> {
@@ -107,11 +114,15 @@ function findRefusing(
   pod: PodManifest,
   now: number,
 ): readonly ReloadPolicy[] {
-  const refusing = policies.filter((it) => hasRefusedEdit(it) && listRefused(it).length > 0);
+  const refusing = policies.filter(hasRefusedConfigMaps);
   if (refusing.length === 0 || pinCronJobPod(pod, refusing, now) !== null) return refusing;
   return policiesSelecting(identify(pod.metadata), refusing).filter(
     (it) => findStart(asFree(it), pod) === 'live' && findStart(it, pod) !== 'live',
   );
+}
+
+function hasRefusedConfigMaps(policy: ReloadPolicy): boolean {
+  return hasRefusedEdit(policy) && listRefused(policy).length > 0;
 }
 
 function listRefused({ status }: ReloadPolicy): readonly RefusedConfigMap[] {
@@ -121,7 +132,7 @@ function listRefused({ status }: ReloadPolicy): readonly RefusedConfigMap[] {
 }
 
 /** With kustomize, the fix is a new object, which only the pod names. */
-function indexObjects({ spec }: PodManifest): (entry: RefusedConfigMap) => RefusedConfigMap {
+function indexObjects({ spec }: Referrer): (entry: RefusedConfigMap) => RefusedConfigMap {
   const references = new Set(referencesIn(spec));
   const bySource = Map.groupBy(references, withoutHash);
   return (entry) => {

@@ -12,10 +12,12 @@ import jsonPatch from 'fast-json-patch';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { Kube } from '../../lib/kube/client.ts';
+import { withVerdict } from '../../lib/model/testing/records.ts';
 import { HOLD_LEASE_MS } from '../../lib/policy/stored-holds.ts';
-import { REFUSED_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
+import { ON_STABLE_ANNOTATION, REFUSED_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import { BOUND_LABEL, SET_ANNOTATIONS } from '../../lib/workloads/replica-sets.ts';
-import { digestTemplate } from '../../lib/workloads/template-digests.ts';
+import { digestSpec, digestTemplate } from '../../lib/workloads/template-digests.ts';
+import { digestSpecList } from '../plan/state/index.ts';
 import { endBounds } from './end-bounds.ts';
 import { createHolding } from './hold-workloads.ts';
 
@@ -45,7 +47,10 @@ function aSet(text: string) {
 
 const aTemplate = (image: string) => ({
   metadata: { labels: LABELS },
-  spec: { nodeSelector: { pool: 'web' }, containers: [{ name: 'web', image }] },
+  spec: {
+    nodeSelector: { pool: 'web' },
+    containers: [{ name: 'web', image, envFrom: [{ configMapRef: { name: 'web' } }] }],
+  },
 });
 
 /** The policy, whose last successful reconcile held the template v2 of the workload `web`. */
@@ -72,6 +77,10 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
     replicas: 4,
     nodePool: 'web',
     isDrained: false,
+    spec: {} as object,
+    availableReplicas: 4,
+    /** The ConfigMaps of the refused edit have changed. */
+    isFixed: false,
     /** What a failing leader reports. */
     failing: POLICY.metadata.uid,
     unbound: [] as string[],
@@ -83,8 +92,13 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
         ? { metadata: { labels: { pool: cluster.nodePool } } }
         : cluster.metadata && {
             metadata: { name: 'web', namespace: 'shop', ...cluster.metadata },
-            spec: { replicas: cluster.replicas, template: aTemplate(cluster.image) },
+            spec: {
+              replicas: cluster.replicas,
+              template: aTemplate(cluster.image),
+              ...cluster.spec,
+            },
             status: {
+              availableReplicas: cluster.availableReplicas,
               numberMisscheduled: 1,
               replicas: cluster.isDrained
                 ? 0
@@ -109,6 +123,7 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
       cluster.leader === 'away'
         ? cluster.leader
         : new Set(cluster.leader === 'failing' ? [cluster.failing] : []),
+    isFixed: async () => cluster.isFixed,
     knowsPolicies: () => true,
     policies: () => cluster.policies,
     scopes: [null],
@@ -461,4 +476,73 @@ test('without a leader, a held DaemonSet leaves only the nodes that it no longer
   assert.equal(await mayDelete(), false);
   cluster.nodePool = 'batch';
   assert.equal(await mayDelete(), true);
+});
+
+/** The last leader has kept an edit of `source` out, and knew only the template `web-a`. */
+function keepingOut(verdict: 'held' | 'refused', progress: object = {}, source = 'ConfigMap/web') {
+  const memory = {
+    sources: [{ source, versions: [{ digest: 'b', since: 0, verdict }] }],
+    templates: ['web-a'],
+    progress: { ...withVerdict(verdict), ...progress },
+  };
+  return { policies: [{ ...POLICY, status: { ...POLICY.status, memory } }] };
+}
+
+const V2_WAS_STABLE = { earlier: [{ specs: digestSpecList([digestSpec(aTemplate('v2').spec)]) }] };
+const ALLOWED = { metadata: { annotations: { [ON_STABLE_ANNOTATION]: 'web-2' } } };
+
+for (const [change, isHeld, why] of [
+  [{}, true, 'it reads a refused edit'],
+  [keepingOut('held'), true, 'it reads a held edit'],
+  [{ isFixed: true }, false, 'the edit is fixed'],
+  [keepingOut('refused', {}, 'ConfigMap/api'), false, 'it does not read the edit'],
+  [keepingOut('refused', V2_WAS_STABLE), false, 'it returns to an earlier spec'],
+  [ALLOWED, false, 'a person has allowed it on stable'],
+  [{ leader: 'failing' }, false, 'the leader is back, and fails'],
+] as const)
+  test(`after the leader has gone, a new template is ${isHeld ? '' : 'not '}held if ${why}`, async (t) => {
+    const { cluster, review } = aWebhook(t);
+    Object.assign(cluster, { leader: 'away' }, keepingOut('refused'), change);
+    const { patch } = await review('replicasets', aSet('2 1'), null);
+    const { allowed, status } = await review('pods', null, aStatefulPod('web-0'));
+    assert.deepEqual([patch !== undefined, !allowed], [isHeld, isHeld]);
+    if (isHeld) assert.match(status.message, /kubectl reload off/);
+  });
+
+for (const [change, before, why] of [
+  [{ availableReplicas: 0 }, null, 'no pod serves'],
+  [{ spec: { strategy: { type: 'Recreate' } } }, null, 'its old pods are gone by then'],
+  [{}, '1 0', 'it goes back to an old template'],
+] as const)
+  test(`without a leader, a refused edit does not hold a Deployment if ${why}`, async (t) => {
+    const { cluster, review } = aWebhook(t);
+    Object.assign(cluster, { leader: 'away' }, keepingOut('refused'), change);
+    assert.equal(
+      (await review('replicasets', aSet('2 1'), before && aSet(before))).patch,
+      undefined,
+    );
+  });
+
+for (const [release, why] of [
+  [{ from: 'web-a', template: 'web-b', isPassed: true }, 'a release has passed'],
+  [{ from: 'web-0', template: 'web-a', isPassed: false }, "the pod's own template has not passed"],
+] as const)
+  test(`without a leader, a refused edit does not keep a pod if ${why}`, async (t) => {
+    const { cluster, review } = aWebhook(t);
+    Object.assign(cluster, { leader: 'away' }, keepingOut('refused', { releases: [release] }));
+    assert.equal((await review('pods', null, aStatefulPod('web-0'))).allowed, true);
+  });
+
+test('without a leader, a held Deployment keeps all its pods until the edit is fixed', async (t) => {
+  const { cluster, review, wait } = aWebhook(t, ['1 4 rest.0', '2 0 candidate.0']);
+  Object.assign(cluster, { leader: 'away' }, keepingOut('refused'));
+  const shrink = async () => {
+    const { patch } = await review('replicasets', aSet('1 3 rest.0'), aSet('1 4 rest.0'));
+    return jsonPatch.applyPatch(aSet('1 3 rest.0'), JSON.parse(atob(patch))).newDocument;
+  };
+  await wait(3_600);
+  assert.deepEqual([cluster.unbound, await shrink()], [[], aSet('1 4 rest.0')]);
+  cluster.isFixed = true;
+  await wait(5);
+  assert.deepEqual([cluster.unbound, await shrink()], [BOTH, aSet('1 3')]);
 });

@@ -7,13 +7,13 @@
  *   Ready pod if the operator's leader says so.
  *
  * Only the leader can advance a rollout. So while it is down, or fails to reconcile a policy,
- * nothing new is held, and the policy's stored holds decide. A review never causes a write:
- * end-bounds.ts removes the bounds whose hold has ended.
+ * the policy's stored holds decide, and only hold-without-leader.ts holds anything new. A review
+ * never causes a write: end-bounds.ts removes the bounds whose hold has ended.
  */
 
 import { z } from 'zod';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { boundingPolicy, hasReason, identify } from '../../lib/inject/claim.ts';
+import { boundingPolicy, hasReason, identify, keepsLiveOut } from '../../lib/inject/claim.ts';
 import { findTrueCondition, type Kube } from '../../lib/kube/client.ts';
 import type { Bound } from '../../lib/model/situation.ts';
 import {
@@ -31,9 +31,16 @@ import {
   formatBound,
   isFloor,
 } from '../../lib/workloads/replica-sets.ts';
-import { type RawTemplate, stripTemplate, type Template } from '../../lib/workloads/templates.ts';
+import {
+  type RawTemplate,
+  stripTemplate,
+  type Template,
+  templateOf,
+} from '../../lib/workloads/templates.ts';
 import { ownsPodsDirectly, type WorkloadId } from '../../lib/workloads/workload-id.ts';
 import { buildResponse, patchOf, type ReviewReply } from './admission-review.ts';
+import type { IsFixed } from './fixed-edits.ts';
+import { findWaitingSet, HOLD_ADVICE, isSettled, wouldBeHeld } from './hold-without-leader.ts';
 import {
   blocksScaleUp,
   isAtZero,
@@ -47,6 +54,7 @@ import { type AskFailing, type AskHold, isReportedFailing } from './slots/ask-sl
 type HoldingOptions = {
   readonly askHold: AskHold;
   readonly askFailing: AskFailing;
+  readonly isFixed: IsFixed;
   readonly policies: (namespace: string) => readonly ReloadPolicy[];
   readonly kube: Pick<Kube, 'get' | 'list'>;
   readonly now: () => number;
@@ -68,6 +76,7 @@ const Review = z.object({
   }),
 });
 type Request = z.output<typeof Review>['request'];
+type OwnedSet = Template & { readonly owner: WorkloadId };
 
 /**
  * `answer` handles the body of an AdmissionReview. It rejects if it cannot decide, and the API
@@ -107,7 +116,7 @@ export function createHolding(options: HoldingOptions) {
 }
 
 /** Keeps a StatefulSet or DaemonSet from deleting pods ahead of their wave. */
-function createDeleteGuard({ askHold, askFailing, policies, kube, now }: HoldingOptions) {
+function createDeleteGuard({ askHold, askFailing, isFixed, policies, kube, now }: HoldingOptions) {
   return { refuseDelete, refuseShielded };
 
   /**
@@ -151,6 +160,7 @@ function createDeleteGuard({ askHold, askFailing, policies, kube, now }: Holding
       namespace,
       name: metadata.name,
       node: spec?.nodeName,
+      template: templateOf(metadata),
       owner,
       ownerUid: controllerUid(metadata.ownerReferences),
       policy,
@@ -162,16 +172,22 @@ function createDeleteGuard({ askHold, askFailing, policies, kube, now }: Holding
   /** Returns why the pod's controller may not delete it, or null. */
   async function refuseDelete(request: Request, isHurried: boolean): Promise<string | null> {
     const pod = findHoldablePod(request);
-    if (pod?.policy == null || hasExpired(pod.hold, now())) return null;
+    if (pod?.policy == null) return null;
     const { policy, hold } = pod;
-    const leaderHolds = await askAboutPod(policy, pod.name, isHurried);
-    const mayBeHeld = leaderHolds === 'away' ? hold !== undefined : leaderHolds;
-    if (!mayBeHeld) return null;
+    const leaderHolds = hasExpired(hold, now())
+      ? 'away'
+      : await askAboutPod(policy, pod.name, isHurried);
+    const hasStoredHold = hold !== undefined && !hasExpired(hold, now());
+    const mayHoldNext = keepsLiveOut(policy) && isSettled(policy, pod.template);
+    if (!(leaderHolds === 'away' ? hasStoredHold || mayHoldNext : leaderHolds)) return null;
     const workload = await readReplacingOwner(kube, pod);
     if (workload === 'none') return null;
-    const hasNextTemplate = workload !== 'unknown' && workload.template !== hold?.template;
-    if (leaderHolds === 'away' && hasNextTemplate) return null;
-    return `this pod waits for its wave: see ${formatGetCommand(policy)}`;
+    const refusal = `this pod waits for its wave: see ${formatGetCommand(policy)}`;
+    if (leaderHolds === true) return refusal;
+    if (workload === 'unknown' || workload.template === hold?.template)
+      return hasStoredHold ? refusal : null;
+    const isHeld = mayHoldNext && (await wouldBeHeld(policy, { workload }, isFixed));
+    return isHeld && (await askFailing()) === 'away' ? HOLD_ADVICE : null;
   }
 
   /** Whether the leader holds the pod. `away`: no leader answers, or it cannot decide. */
@@ -182,7 +198,7 @@ function createDeleteGuard({ askHold, askFailing, policies, kube, now }: Holding
 }
 
 /** Keeps the ReplicaSets of a Deployment within their bounds. */
-function createSetBounder({ askFailing, policies, kube, now }: HoldingOptions) {
+function createSetBounder({ askFailing, isFixed, policies, kube, now }: HoldingOptions) {
   return boundSet;
 
   /** Returns the ReplicaSet with the label and the size that it may have. */
@@ -211,14 +227,40 @@ function createSetBounder({ askFailing, policies, kube, now }: HoldingOptions) {
     // template, or goes back to an old one. Revision 1 is not held: it replaces no earlier
     // template.
     const isNewTemplate = set.number > (before?.number ?? 1);
-    if (isNewTemplate)
-      return withBound(
-        (await isReconciled(policy, owner)) ? boundOfNewTemplate(set, before) : null,
-      );
+    if (isNewTemplate) {
+      const isHeld = await holdsNewTemplate(policy, { ...set, owner }, before);
+      return withBound(isHeld ? boundOfNewTemplate(set, before) : null);
+    }
     if (set.bound === undefined) return raw;
     const allowedSize = sizeWithin(set.bound);
     if (allowedSize === size) return raw;
     return withBound((await isEnforced(policy, { ...set, owner }, allowedSize)) ? set.bound : null);
+  }
+
+  /** Without a leader, a return to a template that was not capped is never held. */
+  async function holdsNewTemplate(
+    policy: ReloadPolicy,
+    set: OwnedSet,
+    before: Template | null,
+  ): Promise<boolean> {
+    const failing = await askFailing();
+    if (failing !== 'away') return isReconciledBy(failing, policy, set.owner);
+    const isUntried = before === null || (before.bound !== undefined && !isFloor(before.bound));
+    if (!isUntried || !keepsLiveOut(policy)) return false;
+    const workload = await readOwner(kube, {
+      namespace: policy.metadata.namespace,
+      owner: set.owner,
+    });
+    if (typeof workload === 'string') return false;
+    return await wouldBeHeld(policy, { workload, name: set.name }, isFixed);
+  }
+
+  /** The controller would take old pods away for a set that may not grow. */
+  async function hasWaitingSet(policy: ReloadPolicy, owner: WorkloadId): Promise<boolean> {
+    if (!keepsLiveOut(policy)) return false;
+    const deployment = await readOwner(kube, { namespace: policy.metadata.namespace, owner });
+    if (typeof deployment === 'string') return false;
+    return (await findWaitingSet(kube, deployment, LIST_TIMEOUT_MS)) !== null;
   }
 
   /**
@@ -228,12 +270,13 @@ function createSetBounder({ askFailing, policies, kube, now }: HoldingOptions) {
    */
   async function isEnforced(
     policy: ReloadPolicy,
-    { size = 0, desired = 0, bound, owner }: Template & { readonly owner: WorkloadId },
+    { size = 0, desired = 0, bound, owner }: OwnedSet,
     allowedSize: number,
   ): Promise<boolean> {
     const hold = findStoredHold(policy, owner.key);
     if (hasExpired(hold, now())) return false;
-    if (bound?.role === 'rest') return await isReconciled(policy, owner);
+    if (bound?.role === 'rest')
+      return (await isReconciled(policy, owner)) || (await hasWaitingSet(policy, owner));
     // If no other set has pods, the controller gives all replicas to this one.
     const isCappedBelowAll = allowedSize < desired && size >= desired;
     const isMoving = hold?.expiresAt != null;
@@ -247,16 +290,19 @@ function createSetBounder({ askFailing, policies, kube, now }: HoldingOptions) {
     return sets === 'unknown' || !blocksScaleUp(sets, deployment.wanted);
   }
 
-  /**
-   * Whether a leader is reconciling the workload with success. We rely on the status to know
-   * whether it can read the state: during an upgrade, the leader can read state that this webhook
-   * cannot.
-   */
   async function isReconciled(policy: ReloadPolicy, owner: WorkloadId): Promise<boolean> {
-    if (hasReason(policy, 'StateUnreadable')) return false;
     const failing = await askFailing();
-    return failing !== 'away' && !isReportedFailing(failing, policy.metadata.uid, owner.key);
+    return failing !== 'away' && isReconciledBy(failing, policy, owner);
   }
+}
+
+/**
+ * Whether the leader is reconciling the workload with success. The status says whether it can read
+ * the state: during an upgrade, the leader can read state that this webhook cannot.
+ */
+function isReconciledBy(failing: ReadonlySet<string>, policy: ReloadPolicy, owner: WorkloadId) {
+  if (hasReason(policy, 'StateUnreadable')) return false;
+  return !isReportedFailing(failing, policy.metadata.uid, owner.key);
 }
 
 function boundOfNewTemplate({ bound }: Template, before: Template | null): Bound {

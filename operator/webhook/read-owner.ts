@@ -3,6 +3,7 @@
  */
 
 import { type Kube, type KubeObject, listInPages, pathIn, pathOf } from '../../lib/kube/client.ts';
+import type { PodTemplate } from '../../lib/workloads/pod-spec.ts';
 import { isFloor, REPLICA_SETS } from '../../lib/workloads/replica-sets.ts';
 import { matchesNode } from '../../lib/workloads/selector.ts';
 import { digestTemplate } from '../../lib/workloads/template-digests.ts';
@@ -25,9 +26,11 @@ export type OwnedPod = Owned & {
 };
 
 /** `template` is the digest of the workload's pod template. `hasPods` is false for a DaemonSet. */
-type PresentOwner = Workload & {
+export type PresentOwner = Workload & {
+  readonly podTemplate: PodTemplate;
   readonly template: string;
   readonly hasPods: boolean;
+  readonly available: number;
   readonly labelSelector: string;
 };
 
@@ -53,8 +56,10 @@ export async function readOwner(
   if (raw === null || raw.metadata.deletionTimestamp !== undefined) return 'gone';
   return {
     ...stripWorkload(resource.kind, raw),
+    podTemplate: raw.spec?.template ?? {},
     template: digestTemplate(raw.spec?.template),
     hasPods: (raw.status?.replicas ?? 0) > 0,
+    available: raw.status?.availableReplicas ?? 0,
     labelSelector: Object.entries(raw.spec?.selector?.matchLabels ?? {})
       .map(([key, value]) => `${key}=${value}`)
       .join(','),

@@ -73,5 +73,5 @@ export {
   withReasons,
 } from './snapshot.ts';
 export { loadState, storeState } from './stored-state.ts';
-export { digestSpecs, inServingSpecs, isSameTarget, targetOf } from './targets.ts';
+export { digestSpecList, digestSpecs, inServingSpecs, isSameTarget, targetOf } from './targets.ts';
 export { listGuardedChanges, quarantineUndone, rememberTakenBack } from './undone-changes.ts';

@@ -38,5 +38,9 @@ export function digestSpecs(
   const specs = workloads
     .flatMap(({ name, templates }) => oldByOwner.get(name) ?? templates.slice(0, 1))
     .map(({ spec }) => spec);
+  return digestSpecList(specs);
+}
+
+export function digestSpecList(specs: readonly string[]): string {
   return hash('sha256', specs.toSorted().join()).slice(0, 12);
 }

@@ -88,6 +88,18 @@ async function createApp(
     bakeRelease,
     files: () => Promise.all(shop.pods().map(async (pod) => (await askPod(pod)).split(' ')[1])),
     restart,
+    /** The restart makes no new pod, and does not finish. */
+    restartInVain: async () => {
+      const listPods = () =>
+        shop
+          .pods()
+          .map(({ metadata }) => metadata.uid)
+          .toSorted();
+      const before = listPods();
+      await shop.run('rollout', 'restart', `${kind}/web`);
+      await assert.rejects(shop.run('rollout', 'status', `${kind}/web`, '--timeout=15s'));
+      assert.deepEqual(listPods(), before);
+    },
     refuseEdit: async () => {
       await shop.apply(configOf('web', '2'));
       await hasReason('Baking');
@@ -250,14 +262,15 @@ story('without a leader, a new checksum gets its config, unless that was held', 
   await frozen.hasReason('Frozen');
   await scale('fleet-reload', 0);
   await Promise.all(
-    [pinned, sidecar, frozen].map(async (app) => {
+    [pinned, sidecar].map(async (app) => {
       await app.apply(configOf('web', '2'));
       await app.run('rollout', 'restart', 'deployment/web');
       await app.run('rollout', 'status', 'deployment/web', '--timeout=240s');
-      const answer = app === frozen ? 'blue 1' : 'blue 2';
-      await app.answers(answer, answer);
+      await app.answers('blue 2', 'blue 2');
     }),
   );
+  await frozen.restartInVain();
+  await frozen.answers('blue 1', 'blue 1');
 
   await scale('fleet-reload', 2);
   for (const app of [pinned, sidecar]) {
@@ -280,7 +293,7 @@ story('without a leader, the fix of a refused edit needs no checksum', async (st
     apps.map(async (app) => {
       // An annotation changes the object, and not its content.
       await app.run('annotate', 'configmap/web', 'note=still-bad');
-      await app.restart();
+      await app.restartInVain();
       await app.answers('blue 1', 'blue 1');
       await app.apply(configOf('web', 'fix'));
       await app.restart();
