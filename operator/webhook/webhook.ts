@@ -19,7 +19,12 @@ import {
   replacingPolicy,
 } from '../../lib/inject/claim.ts';
 import { SHARED_PROCESSES } from '../../lib/inject/identity.ts';
-import { hasInjectedSidecar, hasSidecarOf, type Injection } from '../../lib/inject/inject.ts';
+import {
+  hasInjectedSidecar,
+  hasSidecarOf,
+  type Injection,
+  listBootstrapMounts,
+} from '../../lib/inject/inject.ts';
 import { REVISION_ANNOTATION } from '../../lib/inject/pin.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { cut } from '../../lib/text/cut.ts';
@@ -276,8 +281,9 @@ async function applyReads(
   );
   if (isPinned) return told;
   const mayMissRotation = (it: ReloadPolicy) =>
-    !hasChosenHandle(it) && hasSidecarOf(it, pod) && listUnwatchedSecrets(it).length > 0;
-  const isLeaderAway = selecting.some(mayMissRotation) && (await askFailing?.()) === 'away';
+    !hasChosenHandle(it) && !alwaysReplacesPods(it) && listUnwatchedSecrets(it).length > 0;
+  const needsLeader = listBootstrapMounts(pod).length > 0 && selecting.some(mayMissRotation);
+  const isLeaderAway = needsLeader && (await askFailing?.()) === 'away';
   const unpinned = isRepeat ? told : withoutRestoredPins(told, policies);
   return withBootstrapSecrets(unpinned, { policies, selecting, isLeaderAway });
 }
