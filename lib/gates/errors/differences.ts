@@ -9,10 +9,16 @@ import { hasLead, MIN_ERRORS, MIN_REQUESTS, mayBeChance, type Test } from './seq
 import type { Side, Signal } from './signals/signal-kind.ts';
 import { findMedianBucket } from './signals/slow-answers.ts';
 
+type Durations = { readonly canary: Tally; readonly stable: Tally };
+
 /** The counts of a bake that no signal keeps. */
 export type Notes = {
   /** The durations since the warm-up. */
-  readonly timed: { readonly canary: Tally; readonly stable: Tally };
+  readonly timed: Durations;
+  /** The durations of each of the last intervals that had some. */
+  readonly lastTimed: readonly Durations[];
+  /** The canary had a higher median in some interval. */
+  readonly wasSlow: boolean;
   /** The canary's log entries, in any format. */
   readonly logLines: number;
   /** The shapes that only the canary has logged, in each of the last `intervals`. */
@@ -21,6 +27,8 @@ export type Notes = {
 
 export const NO_NOTES: Notes = {
   timed: { canary: NO_TALLY, stable: NO_TALLY },
+  lastTimed: [],
+  wasSlow: false,
   logLines: 0,
   newShapes: new Map(),
 };
@@ -32,19 +40,24 @@ const FEW_ERRORS_FACTOR = 10;
 const MIN_SLOW_SHARE = 0.1;
 /** A new pod with a cold cache is often a few milliseconds slower. */
 const HIGHER_MEDIAN = { factor: 2, seconds: 0.1 };
+/** A canary is still slow if it was so in most of the last three intervals. */
+const STILL_SLOW = { intervals: 3, slow: 2 };
 /** The lines of a start or a reload come in one burst. */
 const FREQUENT_LINE = { lines: 10, intervals: 2 };
 
 export function addNotes(before: Notes, canary: Side, stable: Side, isWarmUp: boolean): Notes {
+  const now = { canary: canary.timed, stable: stable.timed };
+  const hasBoth = countTimed(now.canary) > 0 && countTimed(now.stable) > 0;
   return {
-    timed: isWarmUp ? before.timed : addDurations(before, canary.timed, stable.timed),
+    timed: isWarmUp || !hasBoth ? before.timed : addDurations(before, now),
+    lastTimed: hasBoth ? [...before.lastTimed, now].slice(-STILL_SLOW.intervals) : before.lastTimed,
+    wasSlow: before.wasSlow || (hasBoth && isSlower(now)),
     logLines: before.logLines + canary.shapes.others + sumValues(canary.shapes.counts),
     newShapes: followNewShapes(before, canary, stable),
   };
 }
 
-function addDurations({ timed }: Notes, canary: Tally, stable: Tally): Notes['timed'] {
-  if (countTimed(canary) === 0 || countTimed(stable) === 0) return timed;
+function addDurations({ timed }: Notes, { canary, stable }: Durations): Durations {
   // Buckets with other bounds cannot be added, and a hostile page could grow them without end.
   const boundsOf = ({ durations }: Tally) => [...durations.keys()].join();
   const add = (a: Tally, b: Tally) => (boundsOf(a) === boundsOf(b) ? combine(a, b, 1) : b);
@@ -82,11 +95,18 @@ export function hasLatency({ timed }: Notes): boolean {
   return Math.min(countTimed(timed.canary), countTimed(timed.stable)) >= MIN_REQUESTS;
 }
 
-/** Compares the nearest bounds of the two buckets, so rounding never makes a difference larger. */
+/** A cold cache ends, so the median has to be higher in the whole bake, and at its end. */
 export function hasHigherMedian(notes: Notes): boolean {
-  const { canary, stable } = notes.timed;
+  const { timed, lastTimed } = notes;
+  const isStillSlow =
+    lastTimed.filter(isSlower).length >= Math.min(STILL_SLOW.slow, lastTimed.length);
+  return hasLatency(notes) && isSlower(timed) && isStillSlow;
+}
+
+/** Compares the nearest bounds of the two buckets, so rounding never makes a difference larger. */
+function isSlower({ canary, stable }: Durations): boolean {
   const limit = Math.max(HIGHER_MEDIAN.seconds, HIGHER_MEDIAN.factor * findMedianBucket(stable).to);
-  return hasLatency(notes) && findMedianBucket(canary).from >= limit;
+  return findMedianBucket(canary).from >= limit;
 }
 
 /** How often the canary has logged its most frequent new line. 0 if no new line is frequent. */

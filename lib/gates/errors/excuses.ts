@@ -5,7 +5,7 @@
  */
 
 import type { Comparison } from './comparison.ts';
-import { isVisiblyWorse, VISIBLE } from './differences.ts';
+import { hasHigherMedian, isVisiblyWorse, VISIBLE } from './differences.ts';
 import {
   type Counts,
   MIN_ERRORS,
@@ -22,7 +22,7 @@ import { hasFallenSilent } from './silence.ts';
  * What the first canary has shown. Later bakes are too short to see a warm-up end, and their
  * baseline lacks the pod that a scanner has chosen.
  */
-export type KnownCauses = { readonly hasWarmUp: boolean; readonly hasScanner: boolean };
+export type KnownCauses = Readonly<Record<'hasWarmUp' | 'hasSlowStart' | 'hasScanner', boolean>>;
 
 export type Background = Partial<KnownCauses> & {
   readonly stable: readonly string[] | 'before';
@@ -42,8 +42,9 @@ const LASTING_INTERVALS = 5;
 
 export function isExcused(test: Test, comparison: Comparison, background: Background): boolean {
   const { signal } = test;
+  if (!signal.isFailure) return background.hasSlowStart === true || hasEnded(test);
   // Denials refuse no such change, so the finding is the only sign of a wrong password.
-  if (!signal.isFailure || background.mayRevoke) return false;
+  if (background.mayRevoke) return false;
   if (background.hasWarmUp || isScanned(test)) return true;
   if (background.hasScanner && signal.blamesClient) return true;
   const isAgainstBefore = background.stable === 'before';
@@ -54,7 +55,8 @@ export function isExcused(test: Test, comparison: Comparison, background: Backgr
 }
 
 /** `seen` has the first interval, which the tests skip. A warm-up begins in it. */
-export function findKnownCauses({ seen, tests, silentIntervals }: Comparison): KnownCauses {
+export function findKnownCauses(comparison: Comparison): KnownCauses {
+  const { seen, tests, silentIntervals } = comparison;
   const failures = tests.flatMap((test) => {
     const total = seen.totals.find(({ signal }) => isSameSignal(signal, test.signal))?.counts;
     if (total === undefined || !test.signal.isFailure) return [];
@@ -67,8 +69,14 @@ export function findKnownCauses({ seen, tests, silentIntervals }: Comparison): K
   });
   return {
     hasWarmUp: hasWarmedUp && !hasFallenSilent(silentIntervals),
+    hasSlowStart: hasBecomeQuick(comparison),
     hasScanner: failures.some(({ whole }) => isVisiblyWorse(whole) && isScanned(whole)),
   };
+}
+
+function hasBecomeQuick({ tests, notes }: Comparison): boolean {
+  const slow = tests.filter((test) => test.signal.topic === 'latency' && isVisiblyWorse(test));
+  return (notes.wasSlow || slow.length > 0) && slow.every(hasEnded) && !hasHigherMedian(notes);
 }
 
 function subtract(all: Count, part: Count): Count {

@@ -104,18 +104,18 @@ for (const [why, source, intervals, state] of [
   ['a scanner that stays on the canary', REJECTIONS, times(12, [100, 140, 3, 160]), 'alike'],
   ['clients that retry a lost route at once', REJECTIONS, times(4, [400, 400, 3, 160]), 'suspect'],
   ['every answer takes 9 s', SLOW, times(4, [40, 40, 0, 160]), 'suspect'],
-  ['9 s are usual on stable', SLOW, times(12, [40, 40, 20, 160]), 'alike'],
+  ['9 s are usual on stable', SLOW, times(12, [40, 40, 20, 160]), 'rising'],
   [
     'answers that are slower, but still quick',
     logOf('GET /a 200 400 ms'),
     times(12, [40, 40, 0, 160]),
-    'alike',
+    'rising',
   ],
   [
     'a cache that is filling',
     SLOW,
     [...times(5, [40, 40, 0, 160]), ...times(3, [15, 40, 0, 160])],
-    'alike',
+    'rising',
   ],
   [
     'an error line beside each good answer',
@@ -459,9 +459,24 @@ for (const [why, source, intervals, finding, message] of [
 ] satisfies [string, Source, Interval[], string | undefined, RegExp][])
   test(`the gate passes with ${finding ?? 'no finding'} after ${why}`, () => {
     const verdict = judge(source, intervals);
-    assert.match(verdict.state, /^(alike|not judged)$/);
+    // A slow canary bakes twice as long, and then passes.
+    assert.match(verdict.state, finding === 'HigherLatency' ? /^rising$/ : /^(alike|not judged)$/);
     assert.match(verdict.message, message);
     assert.equal(verdict.finding, finding);
+  });
+
+for (const [source, slow, how] of [
+  [histogramOf(0.026, 0.412), 24, 'a higher median'],
+  [SLOW, 12, 'slow answers'],
+] as const)
+  test(`a cold cache with ${how} is no finding once it has ended, nor in later waves`, () => {
+    const cold = times(8, [slow, 40, 0, 160]);
+    const warm = [...cold, ...times(3, [0, 40, 0, 160])];
+    assert.equal(judge(source, cold).finding, 'HigherLatency');
+    const { state, finding } = judge(source, warm);
+    assert.deepEqual([state, finding], ['alike', undefined]);
+    assert.equal(findKnownCauses(compare(source, cold)).hasSlowStart, false);
+    assert.equal(judge(source, cold, findKnownCauses(compare(source, warm))).finding, undefined);
   });
 
 const SOME: Interval = [2, 40, 0, 160];

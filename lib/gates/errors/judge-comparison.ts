@@ -90,7 +90,8 @@ export function judgeComparison(
     comparison,
     circumstances,
   );
-  const mayPassEarly = comparison.silentIntervals === 0 && hasSeenEnough(comparison.seen);
+  const isCalm = comparison.silentIntervals === 0 && verdict.state !== 'rising';
+  const mayPassEarly = isCalm && hasSeenEnough(comparison.seen);
   return mayPassEarly ? { ...verdict, hasSeenEnough: true } : verdict;
 }
 
@@ -145,11 +146,12 @@ function addFinding(
   const worst = worse.find(({ signal }) => signal.isFailure) ?? worse[0];
   if (worst !== undefined) {
     const reported = tolerate(findingOf(worst.signal), sayFault(worst, names));
-    // `rising` makes a short bake longer, which shows whether the errors last.
+    // `rising` makes a short bake longer, which shows whether errors or a cold cache last.
     const isOpen = names.stable === 'before' && worst.intervals.length < MIN_INTERVALS;
-    return isOpen && worst.signal.isFailure ? { ...reported, state: 'rising' } : reported;
+    return isOpen || !worst.signal.isFailure ? { ...reported, state: 'rising' } : reported;
   }
-  if (hasHigherMedian(notes)) return tolerate('HigherLatency', sayLatency(notes, names));
+  if (hasHigherMedian(notes) && !names.hasSlowStart)
+    return { ...tolerate('HigherLatency', sayLatency(notes, names)), state: 'rising' };
   const [excused] = visible;
   // The verdict must not say "errors like stable".
   if (excused !== undefined)
