@@ -174,11 +174,13 @@ function createDeleteGuard({ askHold, askFailing, isFixed, policies, kube, now }
     const pod = findHoldablePod(request);
     if (pod?.policy == null) return null;
     const { policy, hold } = pod;
-    const leaderHolds = hasExpired(hold, now())
-      ? 'away'
-      : await askAboutPod(policy, pod.name, isHurried);
     const hasStoredHold = hold !== undefined && !hasExpired(hold, now());
     const mayHoldNext = keepsLiveOut(policy) && isSettled(policy, pod.template);
+    // Each question may wait for a leader, and a review has no time for two in a row.
+    const [leaderHolds, failing] = await Promise.all([
+      hasExpired(hold, now()) ? 'away' : askAboutPod(policy, pod.name, isHurried),
+      mayHoldNext ? askFailing() : null,
+    ]);
     if (!(leaderHolds === 'away' ? hasStoredHold || mayHoldNext : leaderHolds)) return null;
     const workload = await readReplacingOwner(kube, pod);
     if (workload === 'none') return null;
@@ -186,8 +188,8 @@ function createDeleteGuard({ askHold, askFailing, isFixed, policies, kube, now }
     if (leaderHolds === true) return refusal;
     if (workload === 'unknown' || workload.template === hold?.template)
       return hasStoredHold ? refusal : null;
-    const isHeld = mayHoldNext && (await wouldBeHeld(policy, { workload }, isFixed));
-    return isHeld && (await askFailing()) === 'away' ? HOLD_ADVICE : null;
+    const isHeld = failing === 'away' && (await wouldBeHeld(policy, { workload }, isFixed));
+    return isHeld ? HOLD_ADVICE : null;
   }
 
   /** Whether the leader holds the pod. `away`: no leader answers, or it cannot decide. */
