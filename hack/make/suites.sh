@@ -15,6 +15,7 @@ nodes      nodes        cluster   Fill, kill, reboot and drain nodes (ONLY=drain
 platforms  platforms    go        Imitate the rules of OpenShift, AKS and others (ONLY=registry)
 platforms  compat       go        Run the main tests on another Kubernetes (VERSION=1.37.3)
 platforms  conformance  go        Run the workload tests of Kubernetes (ONLY="conformance deployment")
+platforms  cgroups      cluster   Swap large revisions under cgroup v2, in an emulator (LIMIT_MIB=40, SWAPS=50)
 upgrade    upgrade      cluster   Upgrade the operator, and roll it back, during rollouts (OLDER=v0.1.0, ONLY=helm)
 package    package      cluster   Install from `npm pack`, from a Git URL, and from the files of a release (ONLY=release)
 attack     attack       cluster   Attack the operator as a tenant, an app and a stranger (ONLY=windows)
@@ -157,6 +158,8 @@ part_compat() {
   node hack/demo/main.ts
   echo "Kubernetes $VERSION: the tests of the API, the matrix and the demo pass."
 }
+
+part_cgroups() { test/on-cluster/platforms/cgroup-v2/boot.sh; }
 
 # test/third-party/conformance/README.md has the variables.
 part_conformance() {
