@@ -140,6 +140,13 @@ const MAX_NAME_LENGTH = 63;
 const RESTART_NOTE =
   'this policy has no handle, so it replaces the pods for an edit of any ConfigMap or Secret that they read. If the app can reload, add sources and a handle (signal, http, exec or fileWatch), as docs/guides/reloadpolicy.md describes';
 
+function noteStartOnly(keys: readonly SourceKey[]): readonly string[] {
+  if (keys.length === 0) return [];
+  return [
+    `the app has read ${sayKeys(keys)} only at its start. If a reload should read such a key, the handle or its signal may be wrong`,
+  ];
+}
+
 /**
  * Prints the policy that the operator would generate in a namespace with the label
  * `fleetreload.dev/protect=true`. Without `httpGate`, it prefers reloading the app to restarting
@@ -161,12 +168,6 @@ export function proposePolicy(
   const byLabel = previewLabel(kind, raw, surroundings);
   // The policy's list of HTTP gates takes the place of its class's list.
   const http = [...(byLabel.policy?.spec.gates.http ?? []), { name: 'requests', ...httpGate }];
-  const startNotes =
-    startOnly.length === 0
-      ? []
-      : [
-          `the app has read ${sayKeys(startOnly)} only at its start. If a reload should read such a key, the handle or its signal may be wrong`,
-        ];
   const print = (fields: DeliveryFields, ...notes: readonly string[]): Outcome => {
     const metadata = { name: name.slice(0, MAX_NAME_LENGTH).replace(/[-.]+$/, ''), namespace };
     const spec = {
@@ -177,7 +178,7 @@ export function proposePolicy(
     };
     return {
       ...done(printYaml({ apiVersion: API_VERSION, kind: 'ReloadPolicy', metadata, spec })),
-      stderr: [...notes, ...startNotes],
+      stderr: [...notes, ...noteStartOnly(startOnly)],
     };
   };
 

@@ -165,7 +165,7 @@ for (const [inputs, expected, why] of [
   test(`two workloads get ${expected?.[1] ?? 'handle.restart'} if ${why}`, () => {
     const chosen = withoutHandle(...inputs);
     assert.deepEqual(say(chosen), expected);
-    assert.equal(chosen?.fields.handle !== undefined, /Watch|Reload/.test(`${expected}`));
+    assert.equal(chosen?.fields.handle !== undefined, /Watch|Reload/.test(String(expected)));
   });
 
 test('a policy that lists sources chooses only for those that are not live', () => {

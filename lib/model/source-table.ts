@@ -94,7 +94,8 @@ export function findRecord(
 
 export function listRevoked(status: WithTable | undefined): readonly RevokedVersion[] {
   return listRecords(status).flatMap(({ source, versions = [] }) =>
-    versions.flatMap(({ digest, since: _, verdict, ...revocation }) => {
+    versions.flatMap((version) => {
+      const { digest, since: _, verdict, ...revocation } = version;
       if (verdict !== 'revoked' || digest === null) return [];
       const [kind, name = ''] = source.split('/');
       return {

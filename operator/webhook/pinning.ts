@@ -67,17 +67,7 @@ export function createPinning(options: PinningOptions): (request: PinRequest) =>
   return async (request) => {
     const { policy, pod, dryRun, isRepeat } = request;
     const { restartOn } = policy.spec.handle;
-    const isPinnedSource = ({ live }: Source) => live !== true;
-    // A copy may have only some keys of its source. A pod that reads another key cannot be pinned.
-    const missingKeyMessage =
-      restartOn?.variables === false
-        ? null
-        : checkPinnable(pod, sourcesOf(policy.spec.sources).filter(isPinnedSource));
-    // The status exempts a workload whose pods failed to start with the pin. With `restartOn` that
-    // is not checked here: an exempted pod gets no sidecar, and only pods with a sidecar are
-    // pinned.
-    const refusalMessage =
-      missingKeyMessage ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
+    const refusalMessage = findRefusal(policy, pod);
     if (refusalMessage !== null) return { kind: 'refused', message: refusalMessage };
     const earlierSlot = isRepeat ? pod.metadata?.annotations?.[SLOT_ANNOTATION] : undefined;
     if (earlierSlot !== undefined)
@@ -102,6 +92,19 @@ export function createPinning(options: PinningOptions): (request: PinRequest) =>
       ? { kind: 'none', message: 'the pod reads no source of its policy' }
       : { kind: 'pinned', pod: pinnedPod };
   };
+}
+
+function findRefusal(policy: ReloadPolicy, pod: PodManifest): string | null {
+  const { restartOn } = policy.spec.handle;
+  const isPinnedSource = ({ live }: Source) => live !== true;
+  // A copy may have only some keys of its source. A pod that reads another key cannot be pinned.
+  const missingKeyMessage =
+    restartOn?.variables === false
+      ? null
+      : checkPinnable(pod, sourcesOf(policy.spec.sources).filter(isPinnedSource));
+  // The status exempts a workload whose pods failed to start with the pin. With `restartOn` that
+  // is not checked here: an exempted pod gets no sidecar, and only pods with a sidecar are pinned.
+  return missingKeyMessage ?? (restartOn === undefined ? exemptedBy(policy, pod, 'pin') : null);
 }
 
 function pinForPolicy({ metadata, spec }: ReloadPolicy, pod: PodManifest, grant: PinOptions) {

@@ -243,12 +243,7 @@ async function reviewPod(
     return await reviewPod(review, timing, options);
   }
 
-  const pinResults =
-    pinningPolicy && pinning ? [toResult(pinningPolicy.metadata.name, pinning, 'pin')] : [];
-  const sidecarResults = injections.flatMap((it) =>
-    it.kind === 'none' ? [] : toResult(it.policy, it, 'sidecar'),
-  );
-  const results = [...pinResults, ...sidecarResults];
+  const results = listResults(pinningPolicy, pinning, injections);
   const isPinned = pinning?.kind === 'pinned';
   const admitted = await applyReads(
     isPinned ? pinning.pod : withSidecars,
@@ -259,6 +254,19 @@ async function reviewPod(
   if (results.length === 0) return answerWithoutPolicy(review, admitted, injections);
   const pod = annotateRefusals(admitted, results.filter(isRefusal), policies);
   return answerWithResults(review, pod, results, pinning);
+}
+
+function listResults(
+  pinningPolicy: ReloadPolicy | null,
+  pinning: Pinning | null,
+  injections: readonly Injection[],
+): readonly PolicyResult[] {
+  const pinResults =
+    pinningPolicy && pinning ? [toResult(pinningPolicy.metadata.name, pinning, 'pin')] : [];
+  const sidecarResults = injections.flatMap((it) =>
+    it.kind === 'none' ? [] : toResult(it.policy, it, 'sidecar'),
+  );
+  return [...pinResults, ...sidecarResults];
 }
 
 /** Writes what the pod reads beside its new pins: see apply-reads.ts. */

@@ -11,7 +11,7 @@ function play(steps: string): string {
   let table: readonly SourceRecord[] = [];
   for (const [now, step] of steps.split(' ').entries()) {
     const [content = '', ...revoked] = step.split('-');
-    const [digest = '', verdict] = content.split(':') as [string, ('free' | 'held' | 'refused')?];
+    const [digest, verdict] = content.split(':') as [string, ('free' | 'held' | 'refused')?];
     const present = { digest, editedAt: now, isStable: verdict === undefined, isNext: true };
     const facts = {
       present: digest === '?' ? null : new Map([['Secret/db', present]]),

@@ -68,7 +68,7 @@ test("a generated policy's pods do not go back if an edit follows one that no le
   assert.deepEqual(listTexts(), ['good-1', 'good-1', 'good-1']);
   for (const line of ['edit faulty-2', 'elect']) await happen(context, line);
   await run(300, () => assert.ok(!listTexts().includes('good-0'), listTexts().join()));
-  assert.deepEqual(listTexts().toSorted(), ['faulty-2', 'good-1', 'good-1']);
+  assert.deepEqual(listTexts().map(String).toSorted(), ['faulty-2', 'good-1', 'good-1']);
   reportFailure(context);
 });
 
