@@ -479,6 +479,11 @@ for (const [source, slow, how] of [
     assert.equal(judge(source, cold, findKnownCauses(compare(source, warm))).finding, undefined);
   });
 
+test('a first wave with few requests, all slow, is no known cold cache', () => {
+  const comparison = compare(histogramOf(0.026, 0.412), [[3, 3, 0, 12]]);
+  assert.equal(findKnownCauses(comparison).hasSlowStart, false);
+});
+
 const SOME: Interval = [2, 40, 0, 160];
 const WARM_UP = [...times(3, [12, 40, 0, 160]), ...times(4, CLEAN)];
 
