@@ -40,3 +40,28 @@ for (const [managed, report, isLost, why, leaderSince = 20] of [
     });
     assert.deepEqual(lost, isLost ? STABLE.sources : []);
   });
+
+for (const [report, begunAt, isLost, why] of [
+  [bootedOn('r2'), 5, false, 'it is older than the edit'],
+  [bootedOn('r2'), 15, true, 'it has started after the edit, too'],
+  [{ running: null }, 5, true, 'the other sidecar was cut off for long enough to copy the edit'],
+] as const)
+  test(`a second pod has not reported yet: stable is ${isLost ? 'lost' : 'kept'} if ${why}`, () => {
+    const pod = { phase: 'Running', owner: null, readySince: 15, begunAt: 15, managed: true };
+    const pods = [pod, { ...pod, begunAt }] as unknown as Pod[];
+    const lost = findLostVersions({
+      progress: { ...INITIAL_PROGRESS, stable: 'r1' },
+      contents: [STABLE, LIVE],
+      live: { revision: LIVE, editedAt: new Map([['ConfigMap/web', 10]]) },
+      pods,
+      names: {},
+      knownTemplates: undefined,
+      reportOf: (it) =>
+        it === pods[0]
+          ? ({ booted: true, asked: null, refused: null, ...report } as unknown as Report)
+          : 'unreported',
+      leaderSince: 20,
+      now: 20,
+    });
+    assert.deepEqual(lost, isLost ? STABLE.sources : []);
+  });

@@ -41,12 +41,16 @@ export function findLostVersions(input: LostInput): readonly SourceRef[] {
   const editedAt = new Map(
     changed.map(keyOfSource).map((it) => [it, live.editedAt.get(it) ?? now]),
   );
-  const readers = input.pods.filter(isAlive).flatMap((pod) => {
-    const report = input.reportOf(pod);
-    // The first sidecar to report would otherwise be sent back before the others have reported.
-    if (report === 'unreported') return [];
-    const files = report?.running;
-    const hasCopied = report !== undefined && hasCopiedEdit(report);
+  const pods = input.pods.filter(isAlive).map((pod) => ({ pod, report: input.reportOf(pod) }));
+  const hasAnyCopied = pods.some(
+    ({ report }) => typeof report === 'object' && hasCopiedEdit(report),
+  );
+  const readers = pods.map(({ pod, report }) => {
+    // The first sidecar to report must not be sent back while the others are still reporting. So a
+    // silent one counts as cut off: it has started on the live files, and copies when its peers do.
+    const isSilent = report === 'unreported';
+    const files = isSilent ? undefined : report?.running;
+    const hasCopied = isSilent ? hasAnyCopied : report !== undefined && hasCopiedEdit(report);
     const hasLiveFiles =
       hasCopied || (files?.revision === null && files.content !== stable?.content);
     const hasUnknownFiles = hasLiveFiles && !contents.some((it) => it.content === files?.content);
@@ -59,7 +63,7 @@ export function findLostVersions(input: LostInput): readonly SourceRef[] {
       isFailing: pod.trouble !== undefined && pod.trouble.cause !== 'outside',
       gotAt: hasCopied ? null : (files?.at ?? pod.begunAt ?? now),
       readsLive: (source: string) =>
-        hasLiveFiles || readDirectly.some((it) => sourceFor(names, it) === source),
+        isSilent || hasLiveFiles || readDirectly.some((it) => sourceFor(names, it) === source),
       isUnknown:
         hasUnknownFiles || (template !== undefined && knownTemplates?.includes(template) === false),
     };
