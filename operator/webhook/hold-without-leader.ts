@@ -66,8 +66,9 @@ function canWait({ owner, ownPace, surgesOnNodes, unavailable, wanted, available
 
 function readsKeptOutEdit({ status }: ReloadPolicy, references: readonly string[]): boolean {
   const read = new Set([...references, ...references.map(withoutHash)]);
-  return listRecords(status).some(({ source, versions = [] }) => {
-    const verdict = versions.at(-1)?.verdict;
+  return listRecords(status).some(({ source, versions = [], refused }) => {
+    // A migrated record has no versions until a leader has written them.
+    const verdict = versions.at(-1)?.verdict ?? (refused && 'refused');
     return read.has(source) && (verdict === 'held' || verdict === 'refused');
   });
 }

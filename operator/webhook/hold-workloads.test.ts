@@ -216,6 +216,7 @@ for (const [leader, before, written, stored, siblings, why] of [
   ],
   ['failing', null, '2 1', '2 1', [], 'while reconciles fail, nothing new is held'],
   ['away', null, '2 1', '2 1', [], 'without a leader, nothing new is held'],
+  ['away', '1 4 rest.0', '3 4 rest.0', '3 4 rest.0', [], 'an undo keeps the floor at rest'],
   [
     'away',
     '1 4 rest.0',

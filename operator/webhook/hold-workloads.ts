@@ -231,7 +231,9 @@ function createSetBounder({ askFailing, isFixed, policies, kube, now }: HoldingO
     const isNewTemplate = set.number > (before?.number ?? 1);
     if (isNewTemplate) {
       const isHeld = await holdsNewTemplate(policy, { ...set, owner }, before);
-      return withBound(isHeld ? boundOfNewTemplate(set, before) : null);
+      if (isHeld) return withBound(boundOfNewTemplate(set, before));
+      // After an undo, the floor at rest still has to keep the pods if the next template is held.
+      return set.bound?.role === 'rest' ? raw : withBound(null);
     }
     if (set.bound === undefined) return raw;
     const allowedSize = sizeWithin(set.bound);
