@@ -213,7 +213,6 @@ async function reviewPod(
 ): Promise<ReviewOutcome> {
   const { inject, policiesFor, noticeFixes } = options;
   const newPod = review.pod as PodManifest;
-  const labels = newPod.metadata?.labels ?? {};
   const found = await policiesFor(review.namespace, newPod, timing.isHurried);
   const policies = (await noticeFixes?.(found, newPod, timing)) ?? found;
   const cronJobPod = pinCronJobPod(newPod, policies, Date.now());
@@ -230,8 +229,9 @@ async function reviewPod(
   const injections = (await guard?.(wanted, policies)) ?? wanted;
   const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
   // One policy may pin the pod, while others give it sidecars.
-  const isOptedOut = labels[INJECT_LABEL] === 'false';
-  const pinningPolicy = isOptedOut ? null : findPinningPolicy(newPod, withSidecars, policies);
+  const pinningPolicy = isOptedOut(newPod)
+    ? null
+    : findPinningPolicy(newPod, withSidecars, policies);
   const pinning =
     pinningPolicy &&
     (await pinOrAskSuccessor(
@@ -254,6 +254,10 @@ async function reviewPod(
   if (results.length === 0) return answerWithoutPolicy(review, admitted, injections);
   const pod = annotateRefusals(admitted, results.filter(isRefusal), policies);
   return answerWithResults(review, pod, results, pinning);
+}
+
+function isOptedOut({ metadata }: PodManifest): boolean {
+  return metadata?.labels?.[INJECT_LABEL] === 'false';
 }
 
 function listResults(

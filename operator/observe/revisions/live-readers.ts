@@ -54,16 +54,15 @@ export function findLostVersions(input: LostInput): readonly SourceRef[] {
     const hasLiveFiles =
       hasCopied || (files?.revision === null && files.content !== stable?.content);
     const hasUnknownFiles = hasLiveFiles && !contents.some((it) => it.content === files?.content);
-    // A sidecar may mount a source that it keeps from its app.
-    const hasSidecar = pod.managed || pod.sidecars !== undefined;
-    const readDirectly = (hasSidecar ? pod.startsOn : pod.refersTo) ?? [];
     const template = templateOfPod(pod);
     return {
       isServing: pod.readySince !== undefined,
       isFailing: pod.trouble !== undefined && pod.trouble.cause !== 'outside',
       gotAt: hasCopied ? null : (files?.at ?? pod.begunAt ?? now),
       readsLive: (source: string) =>
-        isSilent || hasLiveFiles || readDirectly.some((it) => sourceFor(names, it) === source),
+        isSilent ||
+        hasLiveFiles ||
+        listReadDirectly(pod).some((it) => sourceFor(names, it) === source),
       isUnknown:
         hasUnknownFiles || (template !== undefined && knownTemplates?.includes(template) === false),
     };
@@ -71,6 +70,12 @@ export function findLostVersions(input: LostInput): readonly SourceRef[] {
   const seenAt = firstSeenAt({ progress, oldestEditAt: Math.min(...editedAt.values()), now }, name);
   const lost = listLostSources(readers, editedAt, Math.min(seenAt, input.leaderSince));
   return changed.filter((it) => lost.includes(keyOfSource(it)));
+}
+
+/** A sidecar may mount a source that it keeps from its app. */
+function listReadDirectly(pod: Pod): readonly string[] {
+  const hasSidecar = pod.managed || pod.sidecars !== undefined;
+  return (hasSidecar ? pod.startsOn : pod.refersTo) ?? [];
 }
 
 /** A sidecar names no files after it has copied an edit, because it has not told the app. */
