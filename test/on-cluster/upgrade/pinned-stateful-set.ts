@@ -48,7 +48,7 @@ export async function createPinnedStatefulSet(stage: Stage) {
       await shop.apply(configOf('web', '2'));
       await shop.wait('the edit is seen', () => status().candidateRevision !== undefined);
       const waited = await plugin(['wait', POLICY, '-n', stage.namespace]);
-      assert.equal(waited.status, 5, waited.stdout + waited.stderr);
+      assert.equal(waited.status, 8, waited.stdout + waited.stderr);
       assert.equal(status().phase, 'Paused');
       await shop.answers('blue 1', 'blue 1');
       assert.equal(shop.seen.size, 2, 'no pod was replaced');
