@@ -145,7 +145,8 @@ async function compareWithStable(
     const extendWithDenials = createExtender(measure, countDenialsAsErrors);
     history.withDenials = extendWithDenials(history.withDenials, canaries, sumSamples(onStable));
     const cure = judgeComparison(history.withDenials, circumstances);
-    if (cure.failsOnlyOnStable && !hasFault(verdict)) return cure;
+    const isSound = !hasFault(verdict) || verdict.finding === 'HigherLatency';
+    if (cure.failsOnlyOnStable && isSound) return cure;
   }
 
   const baseline = baselines.get(canary.owner);

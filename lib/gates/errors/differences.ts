@@ -17,7 +17,7 @@ export type Notes = {
   readonly timed: Durations;
   /** The durations of each of the last intervals that had some. */
   readonly lastTimed: readonly Durations[];
-  /** The canary had a higher median in some interval. */
+  /** The canary had a higher median in some interval after the first. */
   readonly wasSlow: boolean;
   /** The canary's log entries, in any format. */
   readonly logLines: number;
@@ -51,7 +51,7 @@ export function addNotes(before: Notes, canary: Side, stable: Side, isWarmUp: bo
   return {
     timed: isWarmUp || !hasBoth ? before.timed : addDurations(before, now),
     lastTimed: hasBoth ? [...before.lastTimed, now].slice(-STILL_SLOW.intervals) : before.lastTimed,
-    wasSlow: before.wasSlow || (hasBoth && isSlower(now)),
+    wasSlow: before.wasSlow || (hasBoth && !isWarmUp && isSlower(now)),
     logLines: before.logLines + canary.shapes.others + sumValues(canary.shapes.counts),
     newShapes: followNewShapes(before, canary, stable),
   };
@@ -101,6 +101,10 @@ export function hasHigherMedian(notes: Notes): boolean {
   const isStillSlow =
     lastTimed.filter(isSlower).length >= Math.min(STILL_SLOW.slow, lastTimed.length);
   return hasLatency(notes) && isSlower(timed) && isStillSlow;
+}
+
+export function hasMedianFallen(notes: Notes): boolean {
+  return notes.wasSlow && hasLatency(notes) && !notes.lastTimed.some(isSlower);
 }
 
 /** Compares the nearest bounds of the two buckets, so rounding never makes a difference larger. */

@@ -5,7 +5,7 @@
  */
 
 import type { Comparison } from './comparison.ts';
-import { hasHigherMedian, hasLatency, isVisiblyWorse, VISIBLE } from './differences.ts';
+import { hasHigherMedian, hasMedianFallen, isVisiblyWorse, VISIBLE } from './differences.ts';
 import {
   type Counts,
   MIN_ERRORS,
@@ -76,8 +76,9 @@ export function findKnownCauses(comparison: Comparison): KnownCauses {
 
 function hasBecomeQuick({ tests, notes }: Comparison): boolean {
   const slow = tests.filter((test) => test.signal.topic === 'latency' && isVisiblyWorse(test));
-  const hasMedianFallen = notes.wasSlow && hasLatency(notes);
-  return (hasMedianFallen || slow.length > 0) && slow.every(hasEnded) && !hasHigherMedian(notes);
+  return (
+    (hasMedianFallen(notes) || slow.length > 0) && slow.every(hasEnded) && !hasHigherMedian(notes)
+  );
 }
 
 function subtract(all: Count, part: Count): Count {

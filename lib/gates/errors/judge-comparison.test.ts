@@ -484,6 +484,26 @@ test('a first wave with few requests, all slow, is no known cold cache', () => {
   assert.equal(findKnownCauses(comparison).hasSlowStart, false);
 });
 
+for (const [why, intervals] of [
+  ['that turns slow at its end', [...times(4, CLEAN), ...times(2, [24, 40, 0, 160])]],
+  ['that is slow in its last interval', [...times(5, CLEAN), [24, 40, 0, 160]]],
+] satisfies [string, Interval[]][])
+  test(`a first wave ${why} is no known cold cache`, () => {
+    const comparison = compare(histogramOf(0.026, 0.412), intervals);
+    assert.equal(findKnownCauses(comparison).hasSlowStart, false);
+  });
+
+test('a fix does not wait because stable fails faster than the canary answers', () => {
+  const [quick, slow] = [histogramOf(0.003, 0.003), histogramOf(0.4, 0.4)];
+  const source: Source = (errors, requests, seconds) =>
+    sumSamples([
+      COUNTER(errors, requests, seconds),
+      (errors > 0 ? quick : slow)(0, requests, seconds),
+    ]);
+  const { state, failsOnlyOnStable } = judge(source, times(3, [0, 40, 160, 160]));
+  assert.deepEqual([state, failsOnlyOnStable], ['alike', true]);
+});
+
 const SOME: Interval = [2, 40, 0, 160];
 const WARM_UP = [...times(3, [12, 40, 0, 160]), ...times(4, CLEAN)];
 

@@ -141,7 +141,12 @@ function addFinding(
     finding,
     message: `tolerated: ${words}`,
   });
-  const visible = tests.filter(hasEnoughData).filter(isVisiblyWorse);
+  // A failure is often quicker than an answer, so the latency of a failing stable says nothing.
+  const isTimed = verdict.failsOnlyOnStable !== true;
+  const visible = tests
+    .filter((test) => isTimed || test.signal.isFailure)
+    .filter(hasEnoughData)
+    .filter(isVisiblyWorse);
   const worse = visible.filter((test) => !isExcused(test, comparison, names));
   const worst = worse.find(({ signal }) => signal.isFailure) ?? worse[0];
   if (worst !== undefined) {
@@ -150,7 +155,7 @@ function addFinding(
     const isOpen = names.stable === 'before' && worst.intervals.length < MIN_INTERVALS;
     return isOpen || !worst.signal.isFailure ? { ...reported, state: 'rising' } : reported;
   }
-  if (hasHigherMedian(notes) && !names.hasSlowStart)
+  if (isTimed && hasHigherMedian(notes) && !names.hasSlowStart)
     return { ...tolerate('HigherLatency', sayLatency(notes, names)), state: 'rising' };
   const [excused] = visible;
   // The verdict must not say "errors like stable".
