@@ -65,3 +65,19 @@ for (const [report, begunAt, isLost, why] of [
     });
     assert.deepEqual(lost, isLost ? STABLE.sources : []);
   });
+
+test('stable is kept while no serving pod has reported', () => {
+  const pod = { phase: 'Running', owner: null, readySince: 15, begunAt: 15, managed: true };
+  const lost = findLostVersions({
+    progress: { ...INITIAL_PROGRESS, stable: 'r1' },
+    contents: [STABLE, LIVE],
+    live: { revision: LIVE, editedAt: new Map([['ConfigMap/web', 10]]) },
+    pods: [pod as unknown as Pod],
+    names: {},
+    knownTemplates: undefined,
+    reportOf: () => 'unreported',
+    leaderSince: 20,
+    now: 20,
+  });
+  assert.deepEqual(lost, []);
+});

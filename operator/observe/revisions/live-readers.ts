@@ -42,6 +42,8 @@ export function findLostVersions(input: LostInput): readonly SourceRef[] {
     changed.map(keyOfSource).map((it) => [it, live.editedAt.get(it) ?? now]),
   );
   const pods = input.pods.filter(isAlive).map((pod) => ({ pod, report: input.reportOf(pod) }));
+  if (pods.every(({ pod, report }) => report === 'unreported' || pod.readySince === undefined))
+    return [];
   const hasAnyCopied = pods.some(
     ({ report }) => typeof report === 'object' && hasCopiedEdit(report),
   );
