@@ -225,7 +225,7 @@ test("kubectl get shows a policy's progress", async () => {
   await patch(
     'rp',
     'shown',
-    { status: { ...status, pods: { ...fullStatus().pods, applied: 5, protected: 9, total: 10 } } },
+    { status: { ...status, pods: { ...fullStatus().pods, upToDate: 5, protected: 9, total: 10 } } },
     '--subresource=status',
   );
   assert.deepEqual((await columns('rp', 'shown')).slice(0, 1), [

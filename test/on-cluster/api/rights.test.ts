@@ -118,7 +118,9 @@ async function rowsOf(account: string, namespace: string): Promise<readonly stri
   const [, ...rows] = (await kubectl(['auth', 'can-i', '--list', '--as', as, '-n', namespace]))
     .trimEnd()
     .split('\n');
-  return rows.map((row) => row.replace(/ +/g, ' '));
+  // The verbs of two roles come in any order.
+  const sortVerbs = (verbs: string) => verbs.split(' ').toSorted().join(' ');
+  return rows.map((row) => row.replace(/ +/g, ' ').replace(/[a-z ]+(?=\]$)/, sortVerbs));
 }
 
 /**
