@@ -202,7 +202,8 @@ suite('deliveries', { concurrency: 4 }, () => {
 
       await shop.apply(configOf('web', 'bad'));
       await shop.says(/kubectl delete pod/);
-      assert.equal(shop.status().phase, 'Healthy');
+      const { phase, reasons = [] } = shop.status();
+      assert.deepEqual([phase, reasons[0]?.reason], ['Paused', 'RestartNeeded']);
       await shop.deleteFirst();
       await shop.wait('the rollback', () => shop.status().outcome === 'RolledBack');
       await shop.runs('2');
@@ -319,8 +320,9 @@ suite('deliveries', { concurrency: 4 }, () => {
     );
     await shop.run('annotate', 'configmap/files', 'fleetreload.dev/urgent=incident 1');
     await shop.apply(configOf('files', '2'));
-    await shop.says(/the edit was urgent/);
+    // This reads the files. While they are unread, the message only asks for a restart.
     await shop.haveFiles('2,2');
+    await shop.says(/the edit was urgent/);
 
     await shop.apply(configOf('files', '3'));
     await shop.says(/wave 1 of 2 is baking/);
