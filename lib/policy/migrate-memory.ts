@@ -1,6 +1,6 @@
 /**
  * Reads a stored `status.memory`. 0.1 and 0.2 kept several lists in place of the table of sources.
- * No other file knows those fields.
+ * No other file reads those fields.
  */
 
 import { z } from 'zod';

@@ -141,13 +141,14 @@ function buildMemory(
     context.freezes.get(context.namespace) != null &&
     progress.reasons.some(({ reason }) => reason === 'Frozen');
   return {
-    // An operator of version 1 can work out the table again, except for the revoked versions.
+    // An operator of version 1 can work out the table again, unless a version is revoked or lost.
     version: observed.revoked.length > 0 ? MEMORY_VERSION : 1,
     ...(situation.blockedWebhookPort !== undefined && { isWebhookBlocked: true }),
     epoch: context.lead.transitions(),
     digestKey: context.revisions.keyFingerprint(policy.metadata.namespace),
     ...(files > FEW_FILES && { files }),
     sources: buildSourceTable(observed, progress, context.webhookToken),
+    revoked: observed.revoked.filter(({ kind }) => kind !== 'ConfigMap'),
     ...(fleet && { fleet }),
     ...collectNotes(observed, progress, context.cache.probeLookups.get(policy.metadata.uid)),
     remarks: [input.otherVerdict, input.unreadEntry].filter((it) => it != null),

@@ -648,6 +648,8 @@ for (const [recorded, revokedCount] of [
     await reconcileOnce();
     assert.equal(status()?.stableRevision, stored.content.name);
     assert.equal(listRevoked(status()).length, revokedCount);
+    // A webhook of 0.2 reads only this list, and would pin pods to the revoked copy without it.
+    assert.deepEqual(status()?.memory?.revoked ?? [], listRevoked(status()));
   });
 
 for (const reason of ['SourceMissing', 'SourceTooLarge'] as const)
