@@ -7,6 +7,7 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type Source, sourcesOf, sourcesOfPolicy } from '../../crds/source.ts';
 import type { Labels, Metadata } from '../kube/client.ts';
+import { isUnprotected } from '../model/delivery.ts';
 import { judgeLive } from '../model/live-verdict.ts';
 import type { LiveVerdict, Traits } from '../model/reason-traits.ts';
 import { traitsOf } from '../model/reasons.ts';
@@ -152,8 +153,8 @@ export function isForOtherOwner(policy: ReloadPolicy): boolean {
 }
 
 /** Whether the policy leaves all edits to Kubernetes, because a restart could harm its workload. */
-export function readsLive({ status }: ReloadPolicy): boolean {
-  return status?.memory?.readsLive === true;
+export function readsLive({ spec, status }: ReloadPolicy): boolean {
+  return spec.sources.length === 0 && (status?.deliveries ?? []).some(isUnprotected);
 }
 
 /** Whether the policy leaves or only observes. New pods then get no sidecar and no pin from it. */

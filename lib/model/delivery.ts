@@ -76,6 +76,17 @@ export type SourceDelivery = {
   readonly reason: DeliveryReason;
 };
 
+/**
+ * The pods read the source live, so no wave tests its edits. Certificates and sources that are not
+ * config are live on purpose. A Secret that we cannot see has its own gap, `SecretsUnseen`.
+ */
+export function isUnprotected({
+  delivery,
+  reason,
+}: Record<'delivery' | 'reason', string>): boolean {
+  return delivery === 'Live' && !['Unseen', 'Certificate', 'NotConfig'].includes(reason);
+}
+
 export function needsSidecar({ delivery }: Pick<SourceDelivery, 'delivery'>): boolean {
   return delivery === 'Watch' || delivery === 'Reload';
 }

@@ -7,6 +7,7 @@ import { hasRefusedEdit, keepsLiveOut } from '../inject/claim.ts';
 import { aPolicy } from '../inject/testing/shapes.ts';
 import { listRevoked } from '../model/source-table.ts';
 import { migrateIfOld, withCurrentMemory } from './migrate-memory.ts';
+import { progressOf } from './policy-status.ts';
 import { readPolicy } from './read-policy.ts';
 
 const [R0, R1, R2] = ['0', '1', '2'].map((digit) => digit.repeat(16));
@@ -96,6 +97,15 @@ test('an invalid list is named, and the refused edit still stays out', () => {
   const memory = { revoked: 7, progress: { live: 'refused' } };
   const { policy, stateFault } = withCurrentMemory(stored(memory));
   assert.deepEqual([stateFault?.split(':')[0], hasRefusedEdit(policy)], ['revoked', true]);
+});
+
+test('the fields that are derived now do not stop a stored status', () => {
+  const progress = { phase: 'Paused', reasons: [{ reason: 'PolicyPaused' }] };
+  const memory = { version: 1, readsLive: true, progress };
+  const { policy, stateFault } = withCurrentMemory(
+    stored(memory, { rollout: 1, phase: 'Degraded' }),
+  );
+  assert.deepEqual([stateFault, progressOf(policy.status)?.phase], [undefined, 'Paused']);
 });
 
 test('a status without a memory gets none, and a current memory is left as it is', () => {

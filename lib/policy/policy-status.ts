@@ -18,12 +18,13 @@ import { parseSourceKey, SOURCES_MAX } from '../../crds/source.ts';
 import type { SourceDelivery } from '../model/delivery.ts';
 import { INITIAL_PROGRESS } from '../model/progress.ts';
 import { type PublicStatus, toPublicReason } from '../model/public-status.ts';
-import { readFailure, readReason, traitsOf } from '../model/reasons.ts';
+import { phaseOf, readFailure, readReason, traitsOf } from '../model/reasons.ts';
 import type {
   Assignment,
   GateVerdict,
   Millis,
   Progress,
+  Reason,
   Share,
   TargetPod,
 } from '../model/situation.ts';
@@ -88,7 +89,7 @@ export function buildStatus(
   const { phase } = progress;
   const { verdicts } = publicStatus;
   const { reasons = [] } = stored;
-  // Findings change the public phase and reasons. The planner's own are then kept in the memory.
+  // Findings change the public phase and reasons. The memory then keeps the planner's reasons.
   const findings = publicStatus.findings.map(({ reason, text }) => ({ reason, text }));
   const hasFindings = publicStatus.phase !== phase || findings.length > 0;
   const nonEmptyMemory = Object.entries(facts.memory).filter(
@@ -122,7 +123,7 @@ export function buildStatus(
     failedPods: listFailedPods(facts),
     conditions: buildConditions(facts, '', before),
     memory: {
-      progress: { ...stored.memory?.progress, ...(hasFindings && { phase, reasons }) },
+      progress: { ...stored.memory?.progress, ...(hasFindings && { reasons }) },
       ...cutTexts(Object.fromEntries(nonEmptyMemory)),
     },
   };
@@ -301,8 +302,12 @@ type Public =
 /** Reads the planner's progress from a status. Returns null if the policy was never planned. */
 export function progressOf(status: ReloadPolicyStatus | undefined): Progress | null {
   if (status?.rollout === undefined) return null;
-  // While a finding changes the public phase, the memory has the planner's own.
-  const { phase = 'Progressing', reasons = [] } = { ...status, ...status.memory?.progress };
+  // While a finding changes the public phase and reasons, the memory has the planner's reasons.
+  const ownReasons = status.memory?.progress?.reasons;
+  const reasons = (ownReasons ?? status.reasons ?? [])
+    // The planner did not run while these reasons applied, so they are not its own.
+    .filter((it) => traitsOf(it)?.kind !== 'unplanned')
+    .map((it): Reason => readReason(it) ?? { reason: 'Unclassified', text: status.message ?? '' });
   return {
     ...rememberedIn(status),
     rollout: status.rollout,
@@ -334,11 +339,8 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     ),
     undone: status.undone ?? null,
     outcome: status.outcome ?? null,
-    phase,
-    // The planner did not run while these reasons applied, so they are not its own.
-    reasons: reasons
-      .filter((it) => traitsOf(it)?.kind !== 'unplanned')
-      .map((it) => readReason(it) ?? { reason: 'Unclassified', text: status.message ?? '' }),
+    phase: ownReasons ? phaseOf(reasons) : (status.phase ?? 'Progressing'),
+    reasons,
   };
 }
 

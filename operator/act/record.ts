@@ -28,7 +28,7 @@ import { countJobPods, isTargetPod, whyLeftOut } from '../observe/pods/selected-
 import { sayDifferentVerdicts } from '../observe/policies/other-policies.ts';
 import { newestTemplates, templateOfPod } from '../observe/workloads/observe-workloads.ts';
 import { liveRevision } from '../plan/state/index.ts';
-import { judgeStatus, type StatusInput, whyAllLive } from '../plan/status/index.ts';
+import { judgeStatus, type StatusInput } from '../plan/status/index.ts';
 import type { ActContext } from './act-context.ts';
 import { acceptsUndo } from './advised-requests.ts';
 import { findHandleFaults } from './check-handles.ts';
@@ -156,7 +156,6 @@ function buildMemory(
     ...(situation.harm && { harm: situation.harm }),
     ...(chosen && { chosen }),
     ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
-    ...(whyAllLive(input) !== null && { readsLive: true }),
     holds: renewHolds(observed, heldTemplates, context.cache.unmoved.get(policy.metadata.uid)),
     templates: listKnownTemplates(observed).filter((name) => !untriedTemplates?.includes(name)),
     refusedChecksums: findRefusedChecksums(observed, progress),

@@ -344,18 +344,19 @@ for (const [sets, change, stored, why] of [
     assert.deepEqual(newDocument, aSet(stored));
   });
 
-const LIVE_ONLY_POD = { readsLive: true, harm: 'OnlyPodStops' };
+const LIVE_ONLY_POD = { harm: 'OnlyPodStops' };
+const LIVE = { kind: 'ConfigMap', name: 'web', delivery: 'Live', reason: 'Annotated' };
 
 for (const [memory, releases, isHeld, why] of [
   [LIVE_ONLY_POD, undefined, false, 'an only pod could start late, on a later edit that stays'],
   [LIVE_ONLY_POD, 'WithConfig', false, 'the default has the same effect if it is written out'],
   [LIVE_ONLY_POD, 'All', true, 'the policy asks for that'],
   [{ ...LIVE_ONLY_POD, holds: [{}] }, undefined, true, 'an earlier release is still held'],
-  [{ readsLive: true }, undefined, true, 'a change of env has waves if pods can be replaced'],
+  [{}, undefined, true, 'a change of env has waves if pods can be replaced'],
 ] as const)
   test(`a template that reads its config live is ${isHeld ? '' : 'not '}held: ${why}`, async (t) => {
     const { cluster, review } = aWebhook(t);
-    const status = { ...POLICY.status, memory };
+    const status = { ...POLICY.status, deliveries: [LIVE], memory };
     Object.assign(cluster, {
       policies: [{ ...POLICY, spec: { ...POLICY.spec, releases }, status }],
     });

@@ -3,7 +3,7 @@
  * why a bad edit might not be stopped. protection-gaps.ts finds the gaps.
  */
 
-import { DELIVERY_REASONS, sayHowToUndoLive } from '../../../lib/model/delivery.ts';
+import { DELIVERY_REASONS, isUnprotected, sayHowToUndoLive } from '../../../lib/model/delivery.ts';
 import { sayNames } from '../../../lib/model/first-names.ts';
 import { isByProbesOnly } from '../../../lib/model/progress.ts';
 import type { Condition } from '../../../lib/model/public-status.ts';
@@ -12,7 +12,7 @@ import { canJudgeRequests } from '../../../lib/model/signal-sources.ts';
 import type { Policy, Progress, Reason } from '../../../lib/model/situation.ts';
 import { isLongBacklog } from '../holds/index.ts';
 import type { StatusFacts } from './check-phase.ts';
-import { isMadeLive, isUnprotected, type StatusInput } from './protection-gaps.ts';
+import { isMadeLive, type StatusInput } from './protection-gaps.ts';
 
 export function sayProtection({ gaps, input, progress, situation }: StatusFacts): Condition {
   const [gap] = gaps;

@@ -9,6 +9,7 @@ import {
   type DeliveryReason,
   HARMS,
   type Harm,
+  isUnprotected,
   SIDECAR_OBSTACLES,
   type SourceDelivery,
 } from '../../../lib/model/delivery.ts';
@@ -165,14 +166,6 @@ export function findGaps(situation: Situation, input: StatusInput): readonly Gap
 export function whyAllLive({ deliveries = [], hasSources }: StatusInput): DeliveryReason | null {
   if (hasSources) return null;
   return deliveries.find(isUnprotected)?.reason ?? null;
-}
-
-/**
- * The pods read the source live, so no wave tests its edits. Certificates and sources that are not
- * config are live on purpose. A Secret that we cannot see has its own gap, `SecretsUnseen`.
- */
-export function isUnprotected({ delivery, reason }: SourceDelivery): boolean {
-  return delivery === 'Live' && !['Unseen', 'Certificate', 'NotConfig'].includes(reason);
 }
 
 /** We would roll the source out, but cannot. Nobody has asked for it to be read live. */
