@@ -16,12 +16,15 @@ import { formatDetails, formatReplay, formatTable, judgeCheck, type Result } fro
 import { type Job, playJobs } from './schedule.ts';
 import { countRefusals } from './stage/refusals.ts';
 import { createStage } from './stage/stage.ts';
+import { FIRST_AUTO_SEED } from './story/draw-auto.ts';
 import { FIRST_HARM_SEED } from './story/draw-harms.ts';
 import { shrinkStory } from './story/shrink.ts';
 import { formatStory, type Story } from './story/story.ts';
 
 const PROGRESS_MS = 20_000;
 const SEEDS_PER_HARM_SEED = 5;
+/** Most stories with Auto need real pods, and take minutes. */
+const SEEDS_PER_AUTO_SEED = 10;
 /** In a shorter run, chance decides how often a check is armed. */
 const MIN_STORIES_FOR_FLOORS = 120;
 const MIN_SEEDS_FOR_FLOORS = 40;
@@ -43,8 +46,11 @@ function chooseChecks({ only, seedCount }: Options): readonly Check[] {
   if (seedCount === 0) return pickChecks('regressions');
   const first = randomInt(1_000_000);
   const range = (from: number, count: number) => `${from}-${from + count - 1}`;
-  const harmCount = Math.ceil(seedCount / SEEDS_PER_HARM_SEED);
-  const seeds = `${range(first, seedCount)} ${range(FIRST_HARM_SEED + first, harmCount)}`;
+  const seeds = [
+    range(first, seedCount),
+    range(FIRST_HARM_SEED + first, Math.ceil(seedCount / SEEDS_PER_HARM_SEED)),
+    range(FIRST_AUTO_SEED + first, Math.ceil(seedCount / SEEDS_PER_AUTO_SEED)),
+  ].join(' ');
   console.log(
     `The regressions, and then new seeds. To repeat these: make suite NAME=twin ONLY='${seeds}'`,
   );

@@ -27,6 +27,7 @@ import { type Recording, SAMPLE_MS, startRecording } from './recording.ts';
 import { causeOutage } from './stage/outages.ts';
 import {
   act,
+  awaitVerdict,
   isPipelineGreen,
   refuseWrites,
   type Side,
@@ -67,6 +68,8 @@ type Scene = Context &
 const STEADY_SECONDS = 4;
 /** Longer than the backoff of a sham pod, after which a crashing twin may recover. */
 const STUCK_SECONDS = 40;
+/** For this long, Auto waits for the canary to read a file. No pod changes meanwhile. */
+const AUTO_READ_SECONDS = 70;
 /** A hold lasts this long without a successful reconcile. The operator counts real time. */
 const LEASE_MS = 600_000;
 
@@ -110,7 +113,7 @@ export async function playStory(context: Context, story: Story, cue: Cue): Promi
       for (const { state } of recordings) state.history = history;
       await takeStep(scene, step, history[0]);
     }
-    await waitForEnd(scene);
+    await waitForEnd(scene, history[0]);
     for (const { samples } of recordings) context.onSamples?.(samples, story);
     const faults = recordings.flatMap((it) => [...judgeEnd(it.now()), ...judgeSamples(it.samples)]);
     return { traceFile, faults };
@@ -129,7 +132,7 @@ async function takeStep(scene: Scene, step: Step, git: Commit): Promise<unknown>
     case 'wait':
       return await wait(scene, step.seconds);
     case 'rest':
-      return await waitUntilSteady(scene, 70, () =>
+      return await waitUntilSteady(scene, 70 + secondsForReads(git), () =>
         recordings.every((it) => isResting(it.now().ours)),
       );
     case 'lease':
@@ -145,6 +148,8 @@ async function takeStep(scene: Scene, step: Step, git: Commit): Promise<unknown>
       return note(scene, noteMigration);
     case 'rollout-status':
       return await endPipeline(scene, git);
+    case 'reload-wait':
+      return await noteVerdict(scene, git);
     case 'refusal':
       trace(scene, `>>> ${step.text}`);
       note(scene, (facts, { at }) => noteRefusal(facts, step.write, at));
@@ -201,6 +206,21 @@ async function endPipeline(scene: Scene, git: Commit): Promise<void> {
   note(scene, (facts) => notePipeline(facts, git, { isOursGreen, isPlainGreen }));
 }
 
+async function noteVerdict(scene: Scene, git: Commit): Promise<void> {
+  for (const side of scene.sides.filter(({ isProtected }) => isProtected)) {
+    const { exitCode, output } = await awaitVerdict(side, git, scene.signal);
+    trace(scene, `>>> reload-wait: exit code ${exitCode}: ${output}`);
+    const ofFirstWorkload = { ...scene, recordings: scene.recordings.slice(0, 1) };
+    note(ofFirstWorkload, (facts) => ({ ...facts, waitExitCode: exitCode }));
+  }
+  // The next action ends the verdict, so the rules need samples before it.
+  await wait(scene, STEADY_SECONDS);
+}
+
+function secondsForReads({ auto }: Commit): number {
+  return auto > 0 ? AUTO_READ_SECONDS : 0;
+}
+
 /** kubectl refuses a second restart in the same second, and that could hit only one side. */
 async function waitForNextSecond(after: number): Promise<void> {
   const remainingMs = (Math.floor(after / 1000) + 1) * 1000 - Date.now();
@@ -249,8 +269,8 @@ async function deleteEarlyPods(stage: Stage, namespace: string, git: Commit): Pr
 }
 
 /** Waits until the end is right, or until no pod has changed for too long. */
-async function waitForEnd(scene: Scene): Promise<void> {
-  const { wedgeSeconds } = scene.options;
+async function waitForEnd(scene: Scene, git: Commit): Promise<void> {
+  const wedgeSeconds = scene.options.wedgeSeconds + secondsForReads(git);
   let last = { pods: '', at: scene.stage.clock.seconds() };
   await waitUntilSteady(scene, 3 * wedgeSeconds, () => {
     const samples = scene.recordings.map(({ now }) => now());

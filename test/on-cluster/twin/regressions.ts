@@ -29,6 +29,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
       'replicas=2 bad=crash : bad-edit restart rollout-status rest apply restart rollout-status revert',
   },
 
+  // With Auto, an app that watches its file reloads, and at most one of its pods is replaced.
+  'auto-reloads': { story: 'auto=1 watches=1 : edit reload-wait' },
+  // An app that reads its file only at its start is replaced, also for the next edit.
+  'auto-restarts': { story: 'replicas=2 auto=1 pods=real : edit reload-wait edit reload-wait' },
+
   // A Deployment that was scaled during a rollout still rolls out its next template.
   'scale-in-rollout': {
     story: 'replicas=2 strategy=surge0 policy=restart minReady=20 : image 14 scale=1 25 image',

@@ -111,6 +111,8 @@ export type Facts = HarmFacts & {
   readonly podsBefore: readonly string[];
   /** If the last action made the workload anew: the uids of the pods of the deleted one. */
   readonly podsOfDeleted: readonly string[] | null;
+  /** The exit code of `kubectl reload wait`, until the next action. */
+  readonly waitExitCode: number | null;
 };
 
 /** The time until the controllers have acted on a step, and we have seen it. */
@@ -157,6 +159,7 @@ export function beginFacts(git: Commit): Facts {
     pausedPods: [],
     podsBefore: [],
     podsOfDeleted: null,
+    waitExitCode: null,
   };
 }
 
@@ -215,6 +218,7 @@ export function noteAction(facts: Facts, action: Action, moment: Moment): Facts 
     podsToKeep: mustKeepPods ? uids : [],
     podsBefore: uids,
     podsOfDeleted: RECREATING.includes(verb) ? uids : null,
+    waitExitCode: null,
     ...(disturbs && { wasFull: false, disturbedAt: Infinity }),
   };
 }
@@ -332,7 +336,7 @@ function noteRest(facts: Facts, { git, ours }: Moment): Partial<Facts> {
 
 function bringsTemplate(action: Action, before: Commit, git: Commit): boolean {
   if (action.verb === 'restart' || action.verb === 'undo') return true;
-  const fields = ['image', 'checksum', 'configName', 'reads', 'extra'] as const;
+  const fields = ['image', 'checksum', 'configName', 'reads', 'watches', 'extra'] as const;
   return fields.some((field) => git[field] !== before[field]);
 }
 

@@ -214,6 +214,38 @@ for (const [commit, runs, rule] of [
     assert.equal(brokenAfter(1, sample), rule);
   });
 
+// Each row: a story, the pods after it, the exit code of `wait`, and the broken rules.
+for (const [story, pods, waitExitCode, rule] of [
+  ['auto=1 : edit', 'v0/v1 v0/v1', 0, ''],
+  ['auto=1 : edit', 'v0/v1 v0/v0', 0, 'verdict'],
+  ['auto=1 : edit', 'v0/v1 v0/v1', 3, 'auto,auto'],
+  ['auto=1 : edit', 'v0/v0 v0/v0', 8, 'auto,auto'],
+  ['auto=1 : edit', 'v0/v0 v0/v0', 6, 'auto'],
+  ['auto=1 quota=3 : edit', 'v0/v0 v0/v0', 6, ''],
+  ['auto=1 quota=3 : edit', 'v0/v0 v0/v0', 8, 'auto'],
+  ['auto=1 : bad-edit', 'v0/v0 v0/v0', 1, ''],
+  ['auto=1 : bad-edit', 'v0/v0 v0/v0', 3, 'auto'],
+  ['auto=1 : bad-edit', 'v0/v0 v0/v0', 0, 'verdict'],
+  ['auto=1 kind=StatefulSet : edit', 'v0/v0* v0/v0*', 8, ''],
+  ['auto=1 kind=StatefulSet : edit', 'v0/v0* v0/v0*', 0, 'verdict'],
+  ['policy=sidecar : edit', 'v0/v1 v0/v1', 3, ''],
+] as const)
+  test(`"${story}" with [${pods}] and the exit code ${waitExitCode} breaks ${rule || 'no rule'}`, () =>
+    assert.equal(brokenAfter(3, { ...aSample(story, `${pods} |`), waitExitCode }), rule));
+
+for (const [story, kept, rule] of [
+  ['auto=1 watches=1 : edit', 2, ''],
+  ['auto=1 watches=1 : edit', 1, 'auto'],
+  ['auto=1 watches=1 : release', 0, ''],
+  ['auto=1 watches=1 : edit delete=oldest', 1, ''],
+  ['auto=1 : edit', 0, ''],
+] as const)
+  test(`"${story}" that keeps ${kept} of 3 pods breaks ${rule || 'no rule'}`, () => {
+    const podsBefore = ['v0/a', 'v0/b', 'v0/c'];
+    const sample = aSample(story, `${podsBefore.slice(0, kept).join(' ')} |`);
+    assert.equal(brokenAfter(1, { ...sample, podsBefore }), rule);
+  });
+
 test('bad config may stay only on a new image that has been fully available', () => {
   const brokenWith = (story: string, pods: string) => {
     const sample = aSample(story, `${pods} |`);
@@ -301,6 +333,7 @@ for (const [story, rule] of [
 for (const [story, pods, rule] of [
   ['replicas=1 : edit', 'v0/v1 | v0/v0', ''],
   ['replicas=1 : edit', 'v0/v0 | v0/v0', 'wedge'],
+  ['replicas=2 auto=1 : edit', 'v0/v1 v0/v0 | v0/v0 v0/v0', 'wedge'],
   ['replicas=1 : refuse=all edit', 'v0/v0 | v0/v0', ''],
   ['replicas=1 : refuse=all edit allow', 'v0/v0 | v0/v0', 'wedge'],
   ['replicas=1 : refuse=all image', 'v0/v0 | v1/v0', 'wedge'],

@@ -6,7 +6,7 @@
 
 import { CALLER, isBad, isGood, isMismatch } from '../story/commits.ts';
 import { asksForRestarts, maxSurge, maxUnavailable, mustKeepItsPods } from '../story/shape.ts';
-import { changesTemplate, hasChange } from '../story/story.ts';
+import { type Action, changesTemplate, hasChange } from '../story/story.ts';
 import { followsGit, isAfterUndo, isRefused, type Sample } from './facts.ts';
 import { countWithData, isRevocation, listRedRuns } from './harms.ts';
 import { type PodView, readyPods, type View } from './view.ts';
@@ -36,6 +36,9 @@ const DISCLAIMERS = [
   'Unconfirmed',
   'RestartNeeded',
 ];
+
+/** The exit codes of `kubectl reload wait` for pods that may lack the edit, and that do lack it. */
+const UNFINISHED_EXIT_CODES = [3, 8];
 
 export const RULES: readonly Rule[] = [
   {
@@ -250,6 +253,42 @@ export const RULES: readonly Rule[] = [
     isBroken: ({ ours }) => ours.pods.some(({ isManaged }) => !isManaged),
   },
   {
+    rule: 'verdict',
+    message: 'wait has succeeded while a serving pod has other config',
+    toleranceSeconds: 2,
+    applies: (sample) => sample.waitExitCode === 0 && followsGit(sample),
+    floor: 100,
+    isBroken: ({ ours, git }) =>
+      readyPods(ours).some(({ value }) => value !== '?' && value !== git.value),
+  },
+  {
+    rule: 'auto',
+    message: 'wait exits with 3 or 8, although Auto may replace the pods',
+    toleranceSeconds: 0,
+    applies: hasVerdictOnAuto,
+    floor: 100,
+    isBroken: ({ waitExitCode }) => UNFINISHED_EXIT_CODES.includes(waitExitCode ?? 0),
+  },
+  {
+    rule: 'auto',
+    message: 'wait does not succeed for a good commit with Auto',
+    toleranceSeconds: 0,
+    applies: (sample) => hasVerdictOnAuto(sample) && isGood(sample.git),
+    isExcused: (sample) =>
+      sample.hadGap || !followsGit(sample) || mayBeBlocked(sample) || sample.git.pdb !== 'none',
+    floor: 80,
+    isBroken: ({ waitExitCode }) => waitExitCode !== 0,
+  },
+  {
+    rule: 'auto',
+    message: 'a good edit has replaced several pods of an app that reloads',
+    toleranceSeconds: 0,
+    applies: isReloadedByAuto,
+    floor: 100,
+    isBroken: ({ ours, podsBefore }) =>
+      podsBefore.filter((uid) => !ours.pods.some((pod) => pod.uid === uid)).length > 1,
+  },
+  {
     rule: 'data',
     message: 'fewer pods have kept their data than in the twin',
     toleranceSeconds: 5,
@@ -352,6 +391,17 @@ function mayBeBlocked(sample: Sample): boolean {
 
 function cannotAct({ refusal, isOperatorAway, isWebhookAway }: Sample): boolean {
   return refusal !== null || isOperatorAway || isWebhookAway;
+}
+
+function hasVerdictOnAuto({ git, waitExitCode }: Sample): boolean {
+  return git.auto > 0 && waitExitCode !== null && !mustKeepItsPods(git);
+}
+
+/** Promise I33. The only action since the workload was at rest is a good bare edit. */
+function isReloadedByAuto({ git, actions, hadGap }: Sample): boolean {
+  if (git.auto === 0 || git.watches === 0 || !isGood(git) || hadGap) return false;
+  const isBareEdit = (it: Action) => it.verb === 'apply' && !changesTemplate(it);
+  return actions.length === 1 && actions.every(isBareEdit);
 }
 
 function sharesPolicy({ git }: Sample): boolean {

@@ -38,4 +38,10 @@ ln -s /bin/app /www/cgi-bin/login
 load_config || exit 1
 trap exit TERM
 httpd -f -p 8080 -h /www &
+# With WATCHES, the app polls its file. It ignores in silence what it could not start on.
+while [ -n "$WATCHES" ]; do
+  sleep 1 &
+  wait $!
+  [ "$(cat /config/value)" = "$value" ] || load_config
+done
 wait

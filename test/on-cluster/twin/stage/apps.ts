@@ -13,7 +13,7 @@ import type { PodView } from '../judge/view.ts';
 import { beginHistory, CALLER } from '../story/commits.ts';
 import { parseStory } from '../story/story.ts';
 import { apply, isRefusal, manifest, pathTo } from './api.ts';
-import { PORT, podSpec, RUN_LABEL, SHAM_SCHEDULER, USERS } from './manifests.ts';
+import { PORT, podSpec, RUN_LABEL, SHAM_SCHEDULER, USERS, WATCHES } from './manifests.ts';
 import { hasSidecar, isReady, type RawPod, viewPod } from './objects.ts';
 import { endShamPod, runShamPod } from './sham-kubelet.ts';
 
@@ -56,7 +56,7 @@ export async function followApps(
   }
 
   /**
-   * A reload causes no watch event, so a pod with a sidecar is polled. So is a pod with logins,
+   * A reload causes no watch event, so a pod that can reload is polled. So is a pod with logins,
    * for which these requests are also the traffic. The loop ends at the pod's next event, which
    * calls this function again.
    */
@@ -68,7 +68,7 @@ export async function followApps(
       if (answer !== null) onConfigRead(pod, answer);
       const login = hasLogins ? await tryLogin(pod).catch(() => null) : null;
       if (login !== null) logins.set(pod.metadata.uid, login);
-      if (answer !== null && !hasSidecar(pod) && !hasLogins) return;
+      if (answer !== null && !canReload(pod) && !hasLogins) return;
       await sleep(POLL_MS);
     } while (!signal.aborted && store.get(keyOf(pod)) === pod);
   }
@@ -78,6 +78,11 @@ export async function followApps(
       .list(namespace)
       .filter(({ metadata }) => !metadata.deletionTimestamp)
       .map((pod) => viewPod(pod, answers.get(pod.metadata.uid), logins.get(pod.metadata.uid)));
+}
+
+function canReload(pod: RawPod): boolean {
+  const { env = [] } = pod.spec.containers[0] ?? {};
+  return hasSidecar(pod) || env.some(({ name }) => name === WATCHES);
 }
 
 /** A refusal is usual: the pod has just been deleted. */

@@ -17,6 +17,8 @@ export const SHAM_SCHEDULER = 'sham';
 export const PORT = 8080;
 /** The name of the Secret with the logins, and of its volume. */
 export const USERS = 'users';
+/** With this variable, the app of a real pod polls its file. */
+export const WATCHES = 'WATCHES';
 
 export type Placement = {
   readonly run: string;
@@ -68,6 +70,7 @@ export function workload(git: Commit, placement: Placement, name: string): Manif
     metadata: {
       labels,
       ...(git.asks > 0 && { annotations: { [DELIVERY_ANNOTATION]: 'Restart' } }),
+      ...(git.auto > 0 && { annotations: { [DELIVERY_ANNOTATION]: 'Auto' } }),
     },
     spec: {
       ...fieldsOfKind(git),
@@ -108,6 +111,7 @@ export function podSpec(git: Commit, { namespace, isSham }: Placement): object {
     { name: 'BAD', value: git.bad },
     { name: 'SLOW_SECONDS', value: `${git.slow}` },
   ];
+  if (git.watches > 0) env.push({ name: WATCHES, value: 'true' });
   const volumes = [];
   if (reads === 'nothing') env.push({ name: 'VALUE', value: git.value });
   if (reads === 'env')

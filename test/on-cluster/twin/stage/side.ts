@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { PODS, pathOf } from '../../../../lib/kube/client.ts';
 import { CLASS_ANNOTATION, PROTECT_LABEL } from '../../../../lib/workloads/pod-marks.ts';
 import { kubectl } from '../../../support/kubectl.ts';
+import { plugin } from '../../../support/plugin.ts';
 import { until } from '../../../support/until.ts';
 import { readyPods } from '../judge/view.ts';
 import type { Commit } from '../story/commits.ts';
@@ -41,6 +42,8 @@ export type Side = Placement & {
 const TIMEOUT_MS = 120_000;
 /** Several times as long as a restart of sham pods takes. */
 const PIPELINE_SECONDS = 40;
+/** Auto may wait for the reads of two edits, and then replaces real pods. */
+const VERDICT_SECONDS = 300;
 
 export async function setUpSide(side: Side, git: Commit): Promise<void> {
   const { namespace, isProtected } = side;
@@ -115,6 +118,19 @@ export async function isPipelineGreen(side: Side, git: Commit): Promise<boolean>
   if (!failure) return true;
   if (/timed out waiting|progress deadline/.test(failure)) return false;
   throw new Error(failure);
+}
+
+/** Runs `kubectl reload wait` for the first workload. Returns its exit code and its output. */
+export async function awaitVerdict({ stage, namespace }: Side, git: Commit, signal: AbortSignal) {
+  const seconds = Math.ceil(VERDICT_SECONDS * stage.clock.slowdown());
+  const name = `${git.kind.toLowerCase()}/${FIRST_WORKLOAD}`;
+  const { status, stdout, stderr } = await plugin(
+    ['wait', name, '-n', namespace, `--timeout=${seconds}s`],
+    { givenUp: signal, maxMs: seconds * 1000 + TIMEOUT_MS },
+  );
+  // 2 is a wrong command line.
+  if (status === null || status === 2) throw new Error(`wait has given no verdict: ${stderr}`);
+  return { exitCode: status, output: (stdout + stderr).replaceAll(/\s+/g, ' ') };
 }
 
 async function crashPods({ stage, namespace }: Side): Promise<void> {

@@ -4,6 +4,7 @@
  */
 
 import type { Random } from '../../../node-only/simulation/random.ts';
+import { FIRST_AUTO_SEED } from './draw-auto.ts';
 
 /** Lower seeds draw the stories of draw.ts. */
 export const FIRST_HARM_SEED = 2_000_000;
@@ -17,7 +18,8 @@ export const HARMS = [
 
 /** Seeds take the kinds in turn, so any four in a row have all of them. */
 export function findHarm(seed: number): (typeof HARMS)[number] | undefined {
-  return seed < FIRST_HARM_SEED ? undefined : HARMS[seed % HARMS.length];
+  const risksHarm = seed >= FIRST_HARM_SEED && seed < FIRST_AUTO_SEED;
+  return risksHarm ? HARMS[seed % HARMS.length] : undefined;
 }
 
 /** Each round has one disturbance. After two, the twins may rightly have lost different pods. */

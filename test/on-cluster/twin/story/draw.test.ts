@@ -8,12 +8,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { endsWell, isBad, listHeads } from './commits.ts';
 import { drawStory } from './draw.ts';
+import { FIRST_AUTO_SEED } from './draw-auto.ts';
 import { FIRST_HARM_SEED } from './draw-harms.ts';
 import { findConflict } from './shape.ts';
 import { formatOutages, formatStory, parseStory } from './story.ts';
 
 const drawMany = (first = 0) => Array.from({ length: 200 }, (_, at) => drawStory(first + at));
-const drawAllKinds = () => [...drawMany(), ...drawMany(FIRST_HARM_SEED)];
+const drawAllKinds = () => [0, FIRST_HARM_SEED, FIRST_AUTO_SEED].flatMap((it) => drawMany(it));
 
 test('a drawn story can be replayed from its seed, and from its text', () => {
   assert.deepEqual(drawAllKinds().map(formatStory).map(parseStory), drawAllKinds());
@@ -37,6 +38,14 @@ test('any four seeds of harm in a row risk each harm', () => {
   const harms = [/ write edit /, /login=1 .* revoke/, /image migrate /, /(rollout-status .*){2}/];
   const texts = drawMany(FIRST_HARM_SEED).map(formatStory);
   for (const [index, text] of texts.entries()) assert.match(text, harms[index % 4] ?? /^$/);
+});
+
+test('any four seeds of Auto in a row have each kind of app, and end with a wait', () => {
+  const kinds = [/watches=1/, /pods=real/, /^(?!.*(watches|pods)=)/, /StatefulSet/];
+  for (const [index, text] of drawMany(FIRST_AUTO_SEED).map(formatStory).entries()) {
+    assert.match(text, kinds[index % 4] ?? /^$/);
+    assert.match(text, /auto=1 .* reload-wait$/);
+  }
 });
 
 test('an even seed lets two bad commits to several pods run to their end', () => {

@@ -14,6 +14,7 @@ import {
   isOpen,
   listHeads,
 } from './commits.ts';
+import { drawAuto, FIRST_AUTO_SEED } from './draw-auto.ts';
 import { findHarm } from './draw-harms.ts';
 import {
   canHaveWaves,
@@ -36,6 +37,7 @@ const COMMITS = ['edit', 'edit', 'release', 'rename', 'release+image', 'rename+i
  * superseded before a pod has them. So every second seed aims at the promise "one pod".
  */
 export function drawStory(seed: number): Story {
+  if (seed >= FIRST_AUTO_SEED) return parseStory(drawAuto(seed, seeded(seed)));
   const harm = findHarm(seed);
   if (harm) return parseStory(harm.draw(seeded(seed)));
   return seed % 2 === 0 ? drawCanaryStory(seeded(seed)) : drawFreeStory(seeded(seed));

@@ -30,6 +30,7 @@ const Shape = z.strictObject({
   strategy: oneOf(...STRATEGIES.Deployment, 'typeOnly', 'Parallel', 'OnDelete'),
   policy: oneOf('generated', 'restart', 'sidecar'),
   asks: count(0),
+  auto: count(0),
   history: count(10),
   minReady: count(0),
   slow: count(0),
@@ -39,6 +40,7 @@ const Shape = z.strictObject({
   memory: count(0),
   claim: count(0),
   reads: oneOf('volume', 'env', 'nothing'),
+  watches: count(0),
   extra: count(0),
   login: count(0),
   prune: count(1),
@@ -76,8 +78,8 @@ export function formatShape(shape: Shape): readonly string[] {
   return keys.filter((key) => shape[key] !== USUAL_SHAPE[key]).map((key) => `${key}=${shape[key]}`);
 }
 
-export function needsRealPods({ policy, login, pods }: Shape): boolean {
-  return policy === 'sidecar' || login > 0 || pods === 'real';
+export function needsRealPods({ policy, login, watches, pods }: Shape): boolean {
+  return policy === 'sidecar' || login > 0 || watches > 0 || pods === 'real';
 }
 
 /** The cluster has one real node, and no storage. Real pods start as fast as they can. */
@@ -96,6 +98,8 @@ export function findConflict(shape: Shape): string | null {
   if (workloads > 1 && quota > 0) return 'chance would decide which workload gets the quota';
   if (policy === 'sidecar' && reads !== 'volume') return 'the sidecar needs reads=volume';
   if (policy === 'sidecar' && shape.login > 0) return 'the policy with a sidecar has no Secret';
+  if (shape.auto > 0 && asksForRestarts(shape)) return 'Auto needs a generated policy, and asks=0';
+  if (shape.watches > 0 && reads !== 'volume') return 'an app can only watch a volume';
   if (needsRealPods(shape) && needsShamPods(shape))
     return 'real pods have one node, no claim and no slow start';
   return null;

@@ -17,7 +17,7 @@ export type Step = { readonly text: string } & (
   | Action
 );
 
-const PLAIN_STEPS = ['rest', 'lease', 'write', 'migrate', 'rollout-status'] as const;
+const PLAIN_STEPS = ['rest', 'lease', 'write', 'migrate', 'rollout-status', 'reload-wait'] as const;
 
 /** What a person does to both twins. `changes` are one commit, which `verb` then delivers. */
 export type Action = {
