@@ -9,6 +9,7 @@ import { UncheckedMemory } from './memory.ts';
 import { changeName } from './names.ts';
 import {
   BY_MAX,
+  Clauses,
   Outcome,
   RevisionSources,
   revisionName,
@@ -133,6 +134,7 @@ const Quarantined = z.object({
   message: messageField(LISTED_MESSAGE_MAX).describe(
     'A human-readable explanation of the failure. Messages in older entries are truncated.',
   ),
+  clauses: Clauses,
   rollout: rolloutNumber({ atLeast: 1 })
     .optional()
     .describe(
@@ -219,6 +221,7 @@ const Reason = z.object({
   at: shortText.optional().describe('When this state ends.'),
   limit: shortText.optional().describe('The limit that was reached, as written in the policy.'),
   text: messageField(MESSAGE_MAX).optional().describe('Text provided by a user, an app or an API.'),
+  clauses: Clauses,
 });
 
 const Gate = z.object({

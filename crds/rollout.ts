@@ -8,6 +8,24 @@ import { LISTED_MESSAGE_MAX, messageField, time } from './kind.ts';
 import { matches, ruled } from './rule.ts';
 import { SOURCES_MAX } from './source.ts';
 
+const Clause = z.object({
+  kind: z
+    .enum(['Plain', 'Person', 'Gate', 'Unjudged', 'Rejection', 'Exit', 'Log', 'Back'])
+    .describe(
+      "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back.",
+    ),
+  gate: z.string().max(63).optional().describe('The gate that the clause is about.'),
+  semicolons: z.int().min(1).optional().describe('The number of semicolons inside the clause.'),
+});
+
+/** See lib/model/clauses.ts. */
+export const Clauses = z
+  .array(Clause)
+  .max(32)
+  .readonly()
+  .optional()
+  .describe('The parts of the text, for explanations. They can change in any version.');
+
 /** The maximum length of a user name. */
 export const BY_MAX = 253;
 /** The maximum number of waves in a policy. */
@@ -94,6 +112,7 @@ const WaveRecord = z.object({
     .max(180)
     .optional()
     .describe('What the gates measured during the bake, or why they could not evaluate it.'),
+  clauses: Clauses,
   finding: z
     .enum(['MoreErrors', 'HigherLatency', 'NewLogLine'])
     .optional()

@@ -81,6 +81,15 @@ test('the planner imports nothing that has a clock, a network or a disk', () => 
   );
 });
 
+test('an explanation matches no pattern against our own sentences', () => {
+  for (const name of ['explain', 'statements', 'next-step'])
+    assert.doesNotMatch(
+      readFileSync(`lib/policy/${name}.ts`, 'utf8'),
+      /\.(test|exec|match|matchAll|split|startsWith|endsWith)\(|\.includes\(['`]/,
+      `${name}.ts has to ask for the kind of a clause`,
+    );
+});
+
 test('only external/ knows ExternalConfigs, and it knows nothing of rollouts', () => {
   assertNone(
     ({ file, target }) =>

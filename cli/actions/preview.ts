@@ -7,6 +7,7 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { stableIn } from '../../crds/reload-policy-status.ts';
+import { withPeriod } from '../../lib/model/clauses.ts';
 import { INITIAL_PROGRESS } from '../../lib/model/progress.ts';
 import { isByPerson, type Reason, SOURCE_FAULTS } from '../../lib/model/reasons.ts';
 import type { RevisionRequest, Situation } from '../../lib/model/situation.ts';
@@ -16,7 +17,6 @@ import { keptRevisions } from '../../lib/policy/policy-reloads.ts';
 import { progressOf, rememberedIn } from '../../lib/policy/policy-status.ts';
 import { BLANK_REQUEST, chooseUndoTarget, toUndoRequest } from '../../lib/policy/undo-target.ts';
 import { isRevoked } from '../../lib/sources/revisions.ts';
-import { withPeriod } from '../../lib/text/clauses.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { causeOf, digestSpecs, type View } from '../../operator/plan/state/index.ts';

@@ -27,7 +27,7 @@ function explainCrash(exitedAfterMs: number, { secret = null, options = {} }: Gi
     startTime: new Date(STARTED_AT).toISOString(),
     stableRevision: '3f2a9c01d2e4b6a8',
     sourceRevision: REVISION,
-    reasons: [{ ...failure, text: MESSAGE }],
+    reasons: [{ ...failure, text: MESSAGE, clauses: [{ kind: 'Plain' }, { kind: 'Log' }] }],
     quarantined: [{ ...failure, rollout: 7, message: MESSAGE, failureTime }],
     memory: { progress: { podFailures: [{ pod: 'web-1', message: MESSAGE }] } },
   };

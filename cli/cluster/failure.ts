@@ -87,15 +87,15 @@ export async function readFailure(
       : await findReload(cluster, `${name}-${rollout}`).catch(nullIf('Forbidden'));
   const change = await readChange(cluster.kube, policy, reload, pods[0]?.owner);
   const crash = findCrash(policy, pods, rollout);
+  const clauses = policy.status?.reasons?.flatMap((it) => it.clauses ?? []) ?? [];
+  const hasExitCode = clauses.some(({ kind }) => kind === 'Exit');
   const explainWith = (appLine: string | undefined, notes: readonly string[] = []) => {
     const explanation = explain(policy, { change, isOnPage, appLine });
-    const { why, details } = explanation;
-    const hasExitCode = [why ?? '', ...details].some((it) => EXIT_CODE.test(it));
     const exits =
       crash === null || hasExitCode
         ? []
         : [`Container ${crash.container} exited with code ${crash.code}.`];
-    return { ...explanation, details: [...exits, ...details, ...notes] };
+    return { ...explanation, details: [...exits, ...explanation.details, ...notes] };
   };
   const withoutLog = (...notes: readonly string[]) => ({
     ...explainWith(undefined, notes),
@@ -118,8 +118,6 @@ export async function readFailure(
   const appLine = findCauseLine(log?.lines ?? []);
   return { ...explainWith(appLine), log };
 }
-
-const EXIT_CODE = /exit code \d|exited with code \d/;
 
 type Crash = {
   readonly pod: Pod;

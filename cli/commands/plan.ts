@@ -98,8 +98,8 @@ export const plan = clusterCommand<Options>(
     // The first failure counts: of the comparison with stable, of the JSON Schemas, or of the
     // policy's own checker.
     const preflightFailure =
-      compareWithStable(stableContents, proposedContents, policy.spec.preflight) ??
-      faultsBySchema(buildSchemaInput(proposedContents, readableSchemas)) ??
+      compareWithStable(stableContents, proposedContents, policy.spec.preflight)?.message ??
+      faultsBySchema(buildSchemaInput(proposedContents, readableSchemas))?.message ??
       (options.check ? await runChecker(cluster, policy, pods, proposedContents) : null);
     const stderr =
       preflightFailure === null ? [] : [`preflight would block this edit: ${preflightFailure}`];

@@ -5,7 +5,7 @@
 
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
-import { toSentence, withPeriod } from '../../lib/text/clauses.ts';
+import { toSentence, withPeriod } from '../../lib/model/clauses.ts';
 import { previewAction } from '../actions/preview.ts';
 import { isRolloutPaused } from '../actions/request.ts';
 

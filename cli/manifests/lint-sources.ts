@@ -104,7 +104,9 @@ export function schemaWarnings(
     return bytes ? [{ kind, name, files: [{ key, bytes }] }] : [];
   });
   const hasContent = contents.length > 0;
-  const fault = hasContent ? faultsBySchema(buildSchemaInput(contents, [entry])) : null;
+  const fault = hasContent
+    ? (faultsBySchema(buildSchemaInput(contents, [entry]))?.message ?? null)
+    : null;
   return [
     ...findSchemaDoubts(entry, written, hasContent),
     ...(fault === null ? [] : [`preflight would hold the content in the files: ${fault}`]),

@@ -7,10 +7,10 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { splitClauses } from '../../lib/model/clauses.ts';
 import { RATE_UNITS, sayShortened, sayStart } from '../../lib/model/words.ts';
 import { type Explanation, explain, explainPast, listLines } from '../../lib/policy/explain.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import { splitClauses } from '../../lib/text/clauses.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';

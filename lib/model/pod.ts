@@ -3,6 +3,7 @@
  * "Stable" is the last good config revision, and the "candidate" is the one that is rolling out.
  */
 
+import { type Message } from './clauses.ts';
 import type { Attempt, Millis, Revision, Uid } from './policy.ts';
 
 /**
@@ -64,7 +65,7 @@ export type TargetPod = {
   /** The end times of app containers that ran before and do not run now. */
   readonly endedAt: readonly Millis[];
   /** The app's last exit since the rollout began, if the pod reloads. Only messages use it. */
-  readonly exit?: { readonly at: Millis; readonly message: string };
+  readonly exit?: Message & { readonly at: Millis };
   /** For a pod that reloads: a container that reads its files is down, after these starts. */
   readonly crash?: { readonly starts: readonly Millis[]; readonly message: string };
   /** Only for the pod of a `StartTrial`: it holds no known state, and would get a successor. */
@@ -302,11 +303,10 @@ type Asked = {
 };
 
 /** The last assignment that the pod's sidecar reported as failed. */
-type Refused = {
+type Refused = Message & {
   readonly revision: Revision;
   readonly attempt: Attempt;
   readonly at: Millis;
-  readonly message: string;
   /** The attempt ended before the app had accepted a signal or request. Absent if unknown. */
   readonly isUnfired?: true;
   /** The sidecar could not log in to the app. That says nothing about the revision. */

@@ -1,16 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { clause, joinMessages, type Message } from '../model/clauses.ts';
 import type { FleetRecord } from '../model/fleet.ts';
-import { listReasons } from '../model/reasons.ts';
+import { asText, listReasons } from '../model/reasons.ts';
 import { type Evidence, explain, listLines, sayStatus } from './explain.ts';
+import { readOldMessage } from './migrate-memory.ts';
 
 const metadata = { name: 'web', namespace: 'shop' };
 const FIX = 'fix or revert the change: to see it, run kubectl reload diff web -n shop';
 const TYPO =
   'web-1 refused r2: nginx master 7 kept its workers 42, 43 for 20s after SIGHUP; back on r1; kubectl logs -n shop web-1 -c nginx may say why';
 
-/** Rollout 3 has failed 22 s after its first wave opened. */
+/** Rollout 3 has failed 22 s after its first wave opened. `text` has the words of 0.2. */
 function failed(reason: string, text: string, revision = 'r2'): ReloadPolicyStatus {
   const failureTime = '2026-11-02T10:42:22Z';
   return {
@@ -21,10 +23,14 @@ function failed(reason: string, text: string, revision = 'r2'): ReloadPolicyStat
     sourceRevision: revision,
     wave: 1,
     waves: [{ upTo: '1', pods: 1, openTime: '2026-11-02T10:42:00Z' }],
-    reasons: [{ reason, revision, text }],
+    reasons: [{ reason, revision, ...asText(readOldMessage(reason, text)) }],
     quarantined: [{ revision, rollout: 3, reason, message: text, failureTime }],
     memory: { reach: { pods: 1, of: 3 }, summary: 'ConfigMap web, a.conf' },
   };
+}
+
+function succeeded(text: string) {
+  return { reason: 'Succeeded', revision: 'r2', ...asText(readOldMessage('Succeeded', text)) };
 }
 
 function show(status: ReloadPolicyStatus, evidence?: Evidence): readonly string[] {
@@ -112,7 +118,7 @@ test('a success takes one line, which keeps its caveats and not the figures', ()
     '3 pods stayed Ready for 30s; no gate saw a request; gate errors: 3 requests; latency not judged';
   const status: ReloadPolicyStatus = {
     phase: 'Healthy',
-    reasons: [{ reason: 'Succeeded', revision: 'r2', text }],
+    reasons: [succeeded(text)],
   };
   const line = 'r2 is stable: 3 pods stayed Ready for 30s. No gate saw a request';
   assert.deepEqual(show(status), [line, 'Gate errors: 3 requests. Latency not judged.']);
@@ -120,8 +126,7 @@ test('a success takes one line, which keeps its caveats and not the figures', ()
 });
 
 test('the line of a success names a gate that has judged no wave', () => {
-  const say = (text: string) =>
-    show({ phase: 'Healthy', reasons: [{ reason: 'Succeeded', revision: 'r2', text }] })[0];
+  const say = (text: string) => show({ phase: 'Healthy', reasons: [succeeded(text)] })[0];
   assert.equal(say('ok; gate a: not judged: no data'), 'r2 is stable: ok. Gate a gave no verdict');
   assert.equal(
     say('ok; in wave 1, gate a: passed; in wave 2, gate a: not judged: no data'),
@@ -183,4 +188,29 @@ test("a fleet's change that was aborted before it began is not called undone", (
   };
   assert.equal(headline(), 'Aborted. The edit has reached no pod.');
   assert.equal(headline(1000), 'Undone.');
+});
+
+test('the kinds of the clauses shape an explanation, whatever their words are', () => {
+  const explainAs = (reason: string, parts: readonly (Message | string)[], appLine?: string) => {
+    const reasons = [{ reason, revision: 'r2', ...asText(joinMessages(parts)) }];
+    const phase = reason === 'Succeeded' ? 'Healthy' : 'Degraded';
+    const status = { ...failed(reason, ''), phase, reasons } as const;
+    const { what, why, details } = explain({ metadata, status }, { appLine });
+    return [why ?? what, ...details];
+  };
+  const refusal = ['one; back on r1', clause('Back', 'two'), clause('Log', 'three')];
+  assert.deepEqual(explainAs('PodRefused', refusal), ['one; back on r1', 'Three.']);
+  assert.deepEqual(explainAs('PodRefused', refusal, 'x'), [
+    'the app logged: x',
+    'One; back on r1.',
+  ]);
+  const gates = [clause('Gate', 'one more; two', 'a'), clause('Unjudged', 'three', 'b')];
+  assert.deepEqual(explainAs('GateFailed', gates, 'x'), ['one more. Two', 'Three.']);
+  assert.deepEqual(explainAs('Succeeded', ['ok', clause('Person', 'bob did it'), ...gates]), [
+    'r2 is stable: ok. bob did it. Gate b gave no verdict',
+    'One more. Two.',
+    'Three.',
+  ]);
+  const rejection = [clause('Rejection', 'one', 'a')];
+  assert.deepEqual(explainAs('GateFailed', rejection, 'x'), ['the app logged: x', 'One.']);
 });

@@ -7,10 +7,21 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import type { Outcome } from '../../crds/rollout.ts';
+import {
+  type ClauseText,
+  capitalize,
+  hasCommand,
+  joinClauses,
+  readClauses,
+  splitClauses,
+  splitSentences,
+  toSentence,
+  withPeriod,
+} from '../model/clauses.ts';
 import { isUnproved, phaseOf, traitsOf } from '../model/reasons.ts';
-import { joinClauses, splitClauses, toSentence, withPeriod } from '../text/clauses.ts';
 import { cut, shortenDigests } from '../text/cut.ts';
 import { oneLine } from '../text/one-line.ts';
+import { readOldMessage } from './migrate-memory.ts';
 import { type AdviceEvidence, type Explained, sayNextStep } from './next-step.ts';
 import { readStatements, type Statement } from './statements.ts';
 
@@ -35,16 +46,16 @@ export function explain(policy: Explained, evidence: Evidence = {}): Explanation
   if (status.phase === undefined) return headlineOnly('The operator has not seen this policy yet.');
   const statements = readStatements(status);
   if (statements === null) return headlineOnly(oneLine(status.message ?? ''));
-  const remarks = (status.memory?.remarks ?? []).map(oneLine);
+  const remarks = (status.memory?.remarks ?? []).map(oneLine).map(toPlain);
   if (status.phase === 'Healthy') return explainSuccess(statements, remarks);
 
   const main = findMain(statements, status);
   const others = statements.filter((it) => it !== main);
   const next = sayNextStep(policy, statements, evidence);
   if (status.phase === 'Progressing' && !isFailure(main)) {
-    const [first = '', ...rest] = main.clauses;
+    const [first, ...rest] = main.clauses;
     const details = [...rest, ...others.flatMap(({ clauses }) => clauses), ...remarks];
-    const what = withPeriod(`${sayProgress(main, status)}: ${first}`);
+    const what = withPeriod(`${sayProgress(main, status)}: ${first?.text ?? ''}`);
     return { what, why: null, next, details: toDetails(details) };
   }
 
@@ -65,32 +76,47 @@ function headlineOnly(what: string): Explanation {
   return { what, why: null, next: null, details: [] };
 }
 
-function toDetails(clauses: readonly string[]): readonly string[] {
-  return [...new Set(clauses)].map(toSentence);
+function toPlain(text: string): ClauseText {
+  return { kind: 'Plain', text };
 }
 
-/** The figures of the gates, with which a success message ends. */
-const GATE_FIGURES = /^(in wave \d+, )?gate \S+: /;
-
-/** One line, which keeps each caveat, such as a skipped bake. The figures are details. */
-function explainSuccess(statements: readonly Statement[], remarks: readonly string[]): Explanation {
-  const success = statements.find(({ code }) => code === 'Succeeded')?.clauses ?? [];
-  const start = success.findIndex((clause) => GATE_FIGURES.test(clause));
-  const figures = start < 0 ? [] : success.slice(start);
-  const clauses = statements.flatMap((it) => it.clauses).filter((it) => !figures.includes(it));
-  // A gate's figures have clauses of their own.
-  const gates = figures.join('; ').split(/; (?=(?:in wave \d+, )?gate \S+: )/);
-  const what = joinClauses([...clauses, ...sayUnjudged(gates), ...remarks]);
-  const details = gates.filter(Boolean).map((it) => toSentence(joinClauses(splitClauses(it))));
-  return { what, why: null, next: null, details };
+function toDetails(clauses: readonly ClauseText[]): readonly string[] {
+  return [...new Set(clauses.map((it) => withPeriod(capitalize(it))))];
 }
 
-/** A gate that has judged no wave is a caveat, so the one line names it. */
-function sayUnjudged(figures: readonly string[]): readonly string[] {
-  const byGate = Map.groupBy(figures, (it) => /gate \S+(?=: )/.exec(it)?.[0] ?? '');
-  return [...byGate]
-    .filter(([gate, all]) => all.every((it) => it.includes(`${gate}: not judged`)))
-    .map(([gate]) => `${gate} gave no verdict`);
+/** One line, which keeps each caveat, such as a skipped bake. The gates' figures are details. */
+function explainSuccess(
+  statements: readonly Statement[],
+  remarks: readonly ClauseText[],
+): Explanation {
+  const all = statements.flatMap((it) => it.clauses);
+  const verdicts = all.filter(isVerdict);
+  // A gate that has judged no wave is a caveat, too.
+  const unjudged = [...Map.groupBy(verdicts, ({ gate }) => gate)]
+    .filter(([, own]) => own.every(({ kind }) => kind === 'Unjudged'))
+    .map(([gate]) => toPlain(`gate ${gate} gave no verdict`));
+  const caveats = all.filter(({ gate }) => gate === undefined);
+  const figures = all.filter(({ gate }) => gate !== undefined);
+  const details = verdicts.map((it) =>
+    toSentence(joinClauses(takeUntil(figures.slice(figures.indexOf(it)), isVerdict))),
+  );
+  return {
+    what: joinClauses([...caveats, ...unjudged, ...remarks]),
+    why: null,
+    next: null,
+    details,
+  };
+}
+
+/** The clause begins the result of a gate. */
+function isVerdict({ kind }: ClauseText): boolean {
+  return kind === 'Gate' || kind === 'Unjudged' || kind === 'Rejection';
+}
+
+/** The first clause, and those before the next one that `isEnd`. */
+function takeUntil(clauses: readonly ClauseText[], isEnd: (it: ClauseText) => boolean) {
+  const end = clauses.findIndex((it, i) => i > 0 && isEnd(it));
+  return end < 0 ? clauses : clauses.slice(0, end);
 }
 
 /** A finding, or else the failure, or else the first reason of the policy's phase. */
@@ -108,32 +134,27 @@ function isFailure({ code }: Statement): boolean {
   return traitsOf({ reason: code })?.kind === 'failure';
 }
 
-const LOG_COMMAND = /^kubectl logs .* may say why$/;
-const GATE = /^gate \S+: /;
-
 /**
  * A refusal without `kubectl logs` has the app's answer already. A gate has its own figures, unless
  * it has found in the log that the app rejected the files.
  */
 function pointsToLog({ code, clauses }: Statement): boolean {
-  const [first = ''] = clauses;
-  if (GATE.test(first)) return first.includes('See kubectl logs');
-  if (code === 'PodRefused') return clauses.some((clause) => LOG_COMMAND.test(clause));
+  const [first] = clauses;
+  if (first?.gate !== undefined) return first.kind === 'Rejection';
+  if (code === 'PodRefused') return clauses.some(({ kind }) => kind === 'Log');
   return ['PodRestarted', 'PodNotReady', 'Undecided', 'PodsFailing'].includes(code);
 }
 
 function sayWhy(main: Statement, appLine: string | undefined) {
   const { clauses } = main;
   if (appLine !== undefined && pointsToLog(main)) {
-    const rest = clauses.filter((clause) => !LOG_COMMAND.test(clause));
+    const rest = clauses.filter(({ kind }) => kind !== 'Log');
     return { why: `the app logged: ${oneLine(appLine)}`, rest };
   }
   // A gate's figures for the canary mean nothing without those for stable, in its next clause.
-  const isOfNextGate = (clause: string, i: number) => i > 0 && /^(gate \S+:|kubectl) /.test(clause);
-  const nextGate = clauses.findIndex(isOfNextGate);
-  const gateLength = nextGate < 0 ? clauses.length : nextGate;
-  const length = GATE.test(clauses[0] ?? '') ? gateLength : 1;
-  return { why: joinClauses(clauses.slice(0, length)), rest: clauses.slice(length) };
+  const isByGate = clauses[0]?.gate !== undefined;
+  const why = takeUntil(clauses, (it) => !isByGate || isVerdict(it) || hasCommand(it));
+  return { why: joinClauses(why), rest: clauses.slice(why.length) };
 }
 
 function sayProgress({ code }: Statement, status: ReloadPolicyStatus): string {
@@ -235,7 +256,9 @@ export function explainPast({ status = {} }: Reload): Explanation {
 
 /** For a Reload without an explanation, as after a rollout that was superseded or reverted. */
 function explainOutcome(outcome: Outcome, message: string): Explanation {
-  const clauses = splitClauses(shortenDigests(message));
+  const clauses = readClauses(readOldMessage(outcome, shortenDigests(message))).flatMap(
+    splitSentences,
+  );
   if (outcome === 'Succeeded')
     return explainSuccess([{ code: outcome, reason: null, clauses }], []);
   const main = { code: outcome, reason: null, clauses };

@@ -113,3 +113,26 @@ test('a status without a memory gets none, and a current memory is left as it is
   for (const policy of [stored(undefined), current])
     assert.equal(withCurrentMemory(policy).policy, policy);
 });
+
+test('the texts of an old status get their clauses, and stay as they are', () => {
+  const text = 'web-1 refused r2: a; b; back on r1';
+  const gates = 'gate a: 3 requests; no errors; gate b: not judged: no data';
+  const { status } = migrateIfOld(
+    stored(
+      { progress: { failed: { reason: 'PodRefused', message: text } } },
+      {
+        reasons: [{ reason: 'PodRefused', text }],
+        quarantined: [{ revision: R2, reason: 'PodRefused', message: text }],
+        waves: [{ gates }],
+      },
+    ),
+  );
+  const clauses = [{ kind: 'Plain', semicolons: 1 }, { kind: 'Back' }];
+  assert.deepEqual(status?.reasons, [{ reason: 'PodRefused', text, clauses }]);
+  assert.deepEqual(status.quarantined?.[0]?.clauses, clauses);
+  assert.deepEqual(status.memory?.progress?.failed?.clauses, clauses);
+  assert.deepEqual(status.waves?.[0]?.clauses, [
+    { kind: 'Gate', gate: 'a', semicolons: 1 },
+    { kind: 'Unjudged', gate: 'b' },
+  ]);
+});

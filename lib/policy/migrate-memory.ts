@@ -1,12 +1,19 @@
 /**
  * Reads a stored `status.memory`. 0.1 and 0.2 kept several lists in place of the table of sources.
- * No other file reads those fields.
+ * They also stored texts without their clauses. No other file reads those fields, or those words.
  */
 
 import { z } from 'zod';
 import { type CheckedMemory, checkFields, readMemory } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { type ReloadPolicyStatus, stableIn } from '../../crds/reload-policy-status.ts';
+import {
+  type Clause,
+  type ClauseText,
+  type Message,
+  splitClauses,
+  writeClauses,
+} from '../model/clauses.ts';
 import { judgeLive } from '../model/live-verdict.ts';
 import { joinRecords, type PartialRecord, type SourceRecord } from '../model/source-table.ts';
 import { findSource } from '../sources/content.ts';
@@ -35,7 +42,8 @@ export function withCurrentMemory(policy: ReloadPolicy): {
   const { status } = policy;
   if (status?.memory === undefined) return { policy };
   const { memory, fault } = isOld(status) ? migrate(status) : readMemory(status.memory);
-  const current = memory === status.memory ? policy : { ...policy, status: { ...status, memory } };
+  const checked = isOld(status) ? withClauses({ ...status, memory }) : { ...status, memory };
+  const current = memory === status.memory ? policy : { ...policy, status: checked };
   return { policy: current, ...(fault !== null && { stateFault: fault }) };
 }
 
@@ -105,4 +113,56 @@ function migrateProgress(stored: Record<string, unknown>, status: ReloadPolicySt
   return hasEdit
     ? { edit: { verdict, isBypassFree, seen: seenEdit ?? null }, ...progress }
     : progress;
+}
+
+function withClauses(status: ReloadPolicyStatus): ReloadPolicyStatus {
+  const add = <It extends object>(it: It, code: string, text: unknown): It => {
+    const { clauses } = readOldMessage(code, typeof text === 'string' ? text : '');
+    return clauses ? { clauses, ...it } : it;
+  };
+  const addToReason = <It extends { reason: string; text?: unknown }>(it: It) =>
+    add(it, it.reason, it.text);
+  const { reasons, quarantined, waves, memory } = status;
+  const { failed, reasons: own } = memory?.progress ?? {};
+  const progress = {
+    ...memory?.progress,
+    ...(failed && { failed: add(failed, failed.reason, failed.message) }),
+    ...(own && { reasons: own.map(addToReason) }),
+  };
+  return {
+    ...status,
+    ...(reasons && { reasons: reasons.map(addToReason) }),
+    ...(quarantined && { quarantined: quarantined.map((it) => add(it, it.reason, it.message)) }),
+    ...(waves && { waves: waves.map((it) => add(it, 'Succeeded', it.gates)) }),
+    memory: { ...memory, progress },
+  };
+}
+
+/** The words of 0.1 and 0.2, which never change. The first pattern that matches decides. */
+const OLD_KINDS: readonly (readonly [Clause['kind'], RegExp])[] = [
+  ['Unjudged', /^(in wave \d+, )?gate \S+: not judged/],
+  ['Rejection', /^gate \S+: .*See kubectl logs/],
+  ['Gate', /^(in wave \d+, )?gate \S+: /],
+  ['Back', /^(back on \w+|the files are those of \w+ again)$/],
+  ['Log', /^kubectl logs .* may say why$/],
+  ['Exit', /exit code \d|exited with code \d/],
+  ['Person', /^\S+ skipped /],
+];
+const OLD_CLAUSE_AFTER_QUOTE =
+  /; (?=back on |the files are those |going back to |told the app |then the app |container \S+ exited |kubectl |and \d+ more$|\S+ (?:refused \w+:|still serves|did not answer|keeps the) |its output is not|(?:ConfigMap|Secret) \S+[,: ])/;
+
+/** Also for a sidecar of those versions, and for a Reload that has no explanation. */
+export function readOldMessage(code: string, message: string): Message {
+  const quotesApp = ['PodRefused', 'PodsNotBack', 'PreflightFailed'].includes(code);
+  const all: ClauseText[] = [];
+  for (const text of quotesApp ? message.split(OLD_CLAUSE_AFTER_QUOTE) : splitClauses(message)) {
+    const kind = OLD_KINDS.find(([, pattern]) => pattern.test(text))?.[0] ?? 'Plain';
+    const gate = /^(?:in wave \d+, )?gate (\S{1,63}): /.exec(text)?.[1];
+    const last = all.at(-1);
+    // A gate's figures had semicolons, and so had the words of a person.
+    const continues = kind === 'Plain' && last !== undefined && !quotesApp;
+    if (continues) all[all.length - 1] = { ...last, text: `${last.text}; ${text}` };
+    else all.push({ kind, gate, text });
+  }
+  return writeClauses(all);
 }

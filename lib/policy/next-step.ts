@@ -3,6 +3,7 @@
 import { ERRORS_GATE_NAMES } from '../../crds/gates/errors.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { COMMANDS, type CommandName } from '../model/advised-commands.ts';
+import { hasCommand } from '../model/clauses.ts';
 import { traitsOf } from '../model/reasons.ts';
 import { oneLine } from '../text/one-line.ts';
 import { adviseRevert, type Change } from './advise-revert.ts';
@@ -135,6 +136,6 @@ function chooseCommand(statements: readonly Statement[]): Choice | undefined {
   const first = choices.find(({ command }) => command !== 'fix') ?? choices[0];
   const findings = statements.filter(({ reason }) => reason === null);
   if (first !== undefined || findings.length === 0) return first;
-  const isInMessage = findings.some(({ clauses }) => clauses.some((it) => it.includes('kubectl ')));
+  const isInMessage = findings.some(({ clauses }) => clauses.some(hasCommand));
   return { command: isInMessage ? 'inMessage' : 'doctor', name: '', text: '', isInMessage };
 }

@@ -317,7 +317,7 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     startedAt: parseTime(status.startTime),
     bakeStartedAt: parseTime(status.bakeStartTime),
     waves: (status.waves ?? []).map(
-      ({ upTo, pods, openTime, passTime, approvedBy, gates, finding, shortened }) => ({
+      ({ upTo, pods, openTime, passTime, approvedBy, gates, clauses, finding, shortened }) => ({
         upTo: shareOf(upTo),
         pods,
         openedAt: Date.parse(openTime),
@@ -326,6 +326,7 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
         ...(shortened && { shortened }),
         approvedBy: approvedBy ?? null,
         ...(gates !== undefined && { gates }),
+        ...(clauses && { clauses }),
       }),
     ),
     quarantined: (status.quarantined ?? []).map(
@@ -404,7 +405,7 @@ export function wavesOf({ waves }: Progress): NonNullable<ReloadPolicyStatus['wa
   // Repeated edits of a policy can open more waves than the CRD allows.
   return waves
     .slice(-WAVES_MAX)
-    .map(({ upTo, pods, openedAt, passedAt, approvedBy, gates, finding, shortened }) => ({
+    .map(({ upTo, pods, openedAt, passedAt, approvedBy, gates, clauses, finding, shortened }) => ({
       upTo: String(upTo),
       pods,
       openTime: timeOf(openedAt),
@@ -413,6 +414,7 @@ export function wavesOf({ waves }: Progress): NonNullable<ReloadPolicyStatus['wa
       ...(shortened && { shortened }),
       ...(approvedBy !== null && { approvedBy: cut(approvedBy, APPROVED_BY_MAX) }),
       ...(gates !== undefined && { gates }),
+      ...(clauses && { clauses }),
     }));
 }
 

@@ -1,6 +1,7 @@
 /** Reads the reasons of a status as statements, for explain.ts. */
 
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { type ClauseText, readClauses, splitClauses, splitSentences } from '../model/clauses.ts';
 import { FINDINGS } from '../model/public-status.ts';
 import {
   isByPerson,
@@ -12,7 +13,6 @@ import {
   sayReasons,
   traitsOf,
 } from '../model/reasons.ts';
-import { splitClauses } from '../text/clauses.ts';
 import { shortenDigests } from '../text/cut.ts';
 import { oneLine } from '../text/one-line.ts';
 import { toFailureProse } from './prose.ts';
@@ -22,7 +22,7 @@ export type Statement = {
   readonly code: string;
   /** Null for a finding. */
   readonly reason: Reason | null;
-  readonly clauses: readonly string[];
+  readonly clauses: readonly ClauseText[];
 };
 
 /** The headline of an explanation says what these introductions would say. */
@@ -40,13 +40,14 @@ export function readStatements(status: ReloadPolicyStatus): readonly Statement[]
     const mayBeFinding = FINDINGS.some((it) => it === code) && entry.text !== undefined;
     const reason = mayBeFinding && i < findingCount ? null : readReason(entry);
     if (code === 'Unclassified' || (reason === null && !mayBeFinding)) return null;
-    const text = reason === null ? (entry.text ?? '') : sayReasons([reason]);
     if (reason !== null && isIntroduction(reason) && i < stored.length - 1) {
       // `r3 comes next` is followed by the reasons of r3, which keep their subject.
-      if (!SAID_BY_HEADLINE.includes(code)) introduction = `${text}: `;
+      if (!SAID_BY_HEADLINE.includes(code)) introduction = `${sayReasons([reason])}: `;
       continue;
     }
-    statements.push({ code, reason, clauses: toClauses(code, introduction + text, status) });
+    const say = (text: string) =>
+      introduction + (reason === null ? text : sayReasons([{ ...reason, text } as Reason]));
+    statements.push({ code, reason, clauses: toClauses(entry, say, status) });
     introduction = '';
   }
   return statements.length === 0 ? null : selectRelevant(statements, status);
@@ -71,22 +72,28 @@ function selectRelevant(
 
 /** These messages end with the words of a person. */
 const QUOTES_PERSON: readonly string[] = ['HeldByUndo', 'RolloutPaused', 'Frozen'];
-/** These may quote an app without quotation marks. So they split only before our own words. */
+/** These may quote an app without quotation marks. So a semicolon inside a clause stays. */
 const QUOTES_APP: readonly string[] = ['PodRefused', 'PodsNotBack', 'PreflightFailed'];
-const OUR_NEXT_CLAUSE =
-  /; (?=back on |the files are those |going back to |told the app |then the app |container \S+ exited |kubectl |and \d+ more$|\S+ (?:refused \w+:|still serves|did not answer|keeps the) |its output is not|(?:ConfigMap|Secret) \S+[,: ])/;
-/** The headline says that the pods are back. */
-const IS_BACK = /^(back on \w+|the files are those of \w+ again)$/;
 
-function toClauses(code: string, text: string, status: ReloadPolicyStatus): readonly string[] {
+/** `say` puts the words of the reason's row around the first clause of its text. */
+function toClauses(
+  { reason: code, text = '', clauses }: NonNullable<ReloadPolicyStatus['reasons']>[number],
+  say: (text: string) => string,
+  status: ReloadPolicyStatus,
+): readonly ClauseText[] {
   const { memory = {}, stableRevision = null, candidateRevision = null } = status;
-  const withProbe = isHealthFailure(code)
+  const message = isHealthFailure(code)
     ? toFailureProse(text, memory.progress?.podFailures ?? [], memory)
     : text;
   const failed = (status.quarantined ?? []).map(({ revision }) => revision);
   const revisions = [stableRevision, candidateRevision, status.sourceRevision ?? null, ...failed];
-  const prose = oneLine(shortenDigests(withProbe, revisions));
-  if (isByPerson(code) || QUOTES_PERSON.includes(code)) return [prose];
-  const clauses = QUOTES_APP.includes(code) ? prose.split(OUR_NEXT_CLAUSE) : splitClauses(prose);
-  return clauses.filter((clause) => !IS_BACK.test(clause));
+  const said = readClauses({ message, clauses })
+    .map((it, i) => ({
+      ...it,
+      text: oneLine(shortenDigests(i === 0 ? say(it.text) : it.text, revisions)),
+    }))
+    // The headline says that the pods are back.
+    .filter(({ kind }) => kind !== 'Back');
+  const isQuote = isByPerson(code) || [...QUOTES_PERSON, ...QUOTES_APP].includes(code);
+  return isQuote ? said : said.flatMap(splitSentences);
 }

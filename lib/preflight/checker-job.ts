@@ -10,6 +10,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { withoutHashes, withRenamedSources } from '../inject/pin.ts';
 import { findByName, type Kube, pathIn, pathOf } from '../kube/client.ts';
 import { isKube } from '../kube/errors.ts';
+import { joinMessages, type Message, prefixMessage, toMessage } from '../model/clauses.ts';
 import { readNames } from '../model/source-table.ts';
 import type { RevisionContent } from '../sources/content.ts';
 import { sourceFor } from '../sources/names.ts';
@@ -73,7 +74,7 @@ export type CheckVerdict =
   | { readonly kind: 'passed' }
   | { readonly kind: 'running' }
   /** `message` is for the user. `hasRun`: the command itself has failed. */
-  | { readonly kind: 'failed'; readonly message: string; readonly hasRun?: true };
+  | (Message & { readonly kind: 'failed'; readonly hasRun?: true });
 
 export type Check = ReturnType<typeof createCheck>;
 
@@ -101,7 +102,7 @@ export function createCheck(kube: CheckClient, input: CheckInput) {
   /** The uid of the Job whose source copies all exist. */
   let jobUidWithCopies: string | null = null;
   const jobJudge = createJobJudge(context);
-  const failed = (detail: string) => checkFailed(checker, detail);
+  const failed = (detail: Message | string) => checkFailed(checker, toMessage(detail));
 
   return { poll, end: (): Promise<void> => removeJob(kube, path) };
 
@@ -244,7 +245,7 @@ function nameCopy(jobName: string, copySuffix: string, i: number): string {
 /** Reads the result of the Job from its conditions and its pod. */
 function createJobJudge({ kube, policy, checker, name, readOutput }: CheckContext) {
   const { namespace } = policy.metadata;
-  const failed = (detail: string) => checkFailed(checker, detail);
+  const failed = (detail: Message | string) => checkFailed(checker, toMessage(detail));
   let podRunningSince: number | null = null;
   let podProblem: string | null = null;
 
@@ -279,13 +280,16 @@ function createJobJudge({ kube, policy, checker, name, readOutput }: CheckContex
     return Date.now() - podRunningSince < millis(checker.staysUp) ? RUNNING : PASSED;
   }
 
-  async function describeExit(job: Job, readsSecret: boolean): Promise<string | null> {
+  async function describeExit(job: Job, readsSecret: boolean): Promise<Message | string | null> {
     const exit = await readJobExit(kube, job);
     if (exit === null) return null;
-    if (readOutput === undefined) return `${exit.summary}; ${sayJobLogs(namespace, name)}`;
+    if (readOutput === undefined) return joinMessages([exit.summary, sayJobLogs(namespace, name)]);
     // A manual check often runs in a pipeline, which publishes its output.
     if (readsSecret)
-      return `${exit.summary}; its output is not shown, because its pod reads a Secret`;
+      return joinMessages([
+        exit.summary,
+        'its output is not shown, because its pod reads a Secret',
+      ]);
     return lastLines(await readOutput(exit.pod)) ?? exit.summary;
   }
 }
@@ -307,10 +311,10 @@ async function readTemplate(
   return workload?.spec.template ?? null;
 }
 
-function checkFailed(checker: Checker, detail: string): Extract<CheckVerdict, { kind: 'failed' }> {
+function checkFailed(checker: Checker, detail: Message): Extract<CheckVerdict, { kind: 'failed' }> {
   const what =
     checker.staysUp === undefined
       ? `${checker.command?.join(' ')} failed`
       : `a trial start did not stay up for ${checker.staysUp}`;
-  return { kind: 'failed', message: `${what}: ${detail}` };
+  return { kind: 'failed', ...prefixMessage(`${what}: `, detail) };
 }

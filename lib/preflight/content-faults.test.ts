@@ -106,7 +106,7 @@ for (const [before, after, limits, expectedFault, why] of [
   test(`${why}: ${expectedFault === null ? 'the edit passes' : 'the edit is held'}`, () => {
     const fault = compareWithStable(sources(before), sources(after), Preflight.parse(limits));
     if (expectedFault === null) assert.equal(fault, null);
-    else assert.match(fault ?? '', expectedFault);
+    else assert.match(fault?.message ?? '', expectedFault);
   });
 
 const USERS = 'bob:{PLAIN}pw\n'.repeat(2000);
@@ -125,7 +125,7 @@ for (const [before, after, limits, isHeld, why] of [
     const secret = (files: Files) =>
       sources(files).map((it) => ({ ...it, kind: 'Secret' as const }));
     const fault = compareWithStable(secret(before), secret(after), Preflight.parse(limits));
-    assert.equal(fault !== null, isHeld, fault ?? '');
+    assert.equal(fault !== null, isHeld, fault?.message ?? '');
   });
 
 test('a source that was removed from the policy does not count as emptied', () => {

@@ -5,7 +5,8 @@
 
 import { SIZE_LIMITS } from '../../crds/preflight.ts';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { sentence } from '../model/words.ts';
+import { type Message } from '../model/clauses.ts';
+import { listMessages, sentence } from '../model/words.ts';
 import type { SourceContent, SourceFile } from '../sources/content.ts';
 import { firstLine } from '../text/one-line.ts';
 
@@ -35,14 +36,14 @@ export function compareWithStable(
   stable: readonly Source[],
   next: readonly Source[],
   limits: Limits,
-): string | null {
+): Message | null {
   const found = stable.flatMap((before) => {
     const after = next.find(({ kind, name }) => kind === before.kind && name === before.name);
     if (after === undefined) return [];
     const own = before.kind === 'Secret' ? limitsOfSecret(limits) : limits;
     return [...findEmptiedOrGrown(before, after, own), ...findShrinkage(before, after, own)];
   });
-  return found.length === 0 ? null : sentence(found);
+  return found.length === 0 ? null : listMessages(found);
 }
 
 /**

@@ -144,10 +144,7 @@ export function createChecks(options: ChecksOptions) {
       setVerdict(entry, RUNNING);
       return jobQueue.add(key);
     }
-    setVerdict(
-      entry,
-      result.kind === 'good' ? PASSED : { kind: 'failed', message: result.message },
-    );
+    setVerdict(entry, result.kind === 'good' ? PASSED : { ...result, kind: 'failed' });
     // A schema violation is not checked again. Only another edit or another schema can change the
     // verdict.
     if (result.kind === 'too slow') schemaQueue.addAfter(key, TOO_SLOW_POLL_MS);

@@ -73,7 +73,8 @@ for (const [title, key, text, expected] of rows) {
     ];
     const asked = key === 'other.json' ? 'app.json' : key;
     assert.equal(
-      faultsBySchema(buildSchemaInput(sources, [{ source: 'app-config', key: asked, schema }])),
+      faultsBySchema(buildSchemaInput(sources, [{ source: 'app-config', key: asked, schema }]))
+        ?.message ?? null,
       expected,
     );
   });
@@ -87,23 +88,23 @@ test('a schema error does not quote a Secret', () => {
       files: [{ key: 'users.json', bytes: Buffer.from('{"alice":1}') }],
     },
   ];
-  const message = faultsBySchema(
+  const fault = faultsBySchema(
     buildSchemaInput(sources, [{ source: 'login', key: 'users.json', schema }]),
   );
-  assert.equal(message, 'Secret login, key users.json: it does not match its JSON Schema');
+  assert.equal(fault?.message, 'Secret login, key users.json: it does not match its JSON Schema');
 });
 
 test('a schema with an unresolved reference is reported as unusable', () => {
   const sources = [
     { kind: 'ConfigMap' as const, name: 'c', files: [{ key: 'a.json', bytes: Buffer.from('1') }] },
   ];
-  const message = faultsBySchema(
+  const fault = faultsBySchema(
     buildSchemaInput(sources, [
       { source: 'c', key: 'a.json', schema: { $ref: 'https://example.com/other' } },
     ]),
   );
   assert.match(
-    message ?? '',
+    fault?.message ?? '',
     /^ConfigMap c, key a\.json: its JSON Schema cannot be used: Unresolved \$ref/,
   );
 });
@@ -115,7 +116,9 @@ function check(
   kind: 'ConfigMap' | 'Secret' = 'ConfigMap',
 ): string {
   const sources = [{ kind, name: 'c', files: [{ key, bytes: Buffer.from(text) }] }];
-  return faultsBySchema(buildSchemaInput(sources, [{ source: 'c', key, schema }])) ?? 'passes';
+  return (
+    faultsBySchema(buildSchemaInput(sources, [{ source: 'c', key, schema }]))?.message ?? 'passes'
+  );
 }
 
 test('what a failed `if` has looked at is still unevaluated', () => {

@@ -10,7 +10,8 @@ import { fileURLToPath } from 'node:url';
 import type { OutputUnit } from '@cfworker/json-schema';
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
-import { sentence } from '../model/words.ts';
+import { type Message } from '../model/clauses.ts';
+import { listMessages, sentence } from '../model/words.ts';
 import type { SourceContent } from '../sources/content.ts';
 import { isObject } from '../text/json.ts';
 import { escaped, firstLine } from '../text/one-line.ts';
@@ -55,7 +56,7 @@ const MAX_MESSAGE_LENGTH = 120;
  * Returns the schema violations as a message, or null. For a Secret it gives no details: even field
  * names may be secret.
  */
-export function faultsBySchema({ sources, schemas }: SchemaInput): string | null {
+export function faultsBySchema({ sources, schemas }: SchemaInput): Message | null {
   const found = schemas.flatMap((entry) => {
     const { source: name, key } = entry;
     const source = sources.find(
@@ -74,7 +75,7 @@ export function faultsBySchema({ sources, schemas }: SchemaInput): string | null
       source.kind === 'Secret' ? `${what}: it does not match its JSON Schema` : `${what}: ${fault}`,
     ];
   });
-  return found.length === 0 ? null : sentence(found);
+  return found.length === 0 ? null : listMessages(found);
 }
 
 /** Returns a Problem if the entry can check no file, whatever its content. */
@@ -191,7 +192,7 @@ const PROGRAM = fileURLToPath(
 
 export type SchemaVerdict =
   | { readonly kind: 'good' }
-  | { readonly kind: 'bad' | 'too slow'; readonly message: string };
+  | (Message & { readonly kind: 'bad' | 'too slow' });
 
 /**
  * Validates sources in a child process. Tenants write the schemas and documents, so validation may
@@ -209,8 +210,8 @@ export function validateInChildProcess(
     const args = ['--disable-sigusr1', `--max-old-space-size=${MAX_HEAP_MIB}`, PROGRAM];
     const child = execFile(process.execPath, args, options, (error, answer, stderr) => {
       if (error === null) {
-        const message = JSON.parse(answer) as string | null;
-        resolve(message === null ? { kind: 'good' } : { kind: 'bad', message });
+        const fault = JSON.parse(answer) as Message | null;
+        resolve(fault === null ? { kind: 'good' } : { kind: 'bad', ...fault });
       } else if (error.signal != null) resolve({ kind: 'too slow', message: TOO_SLOW_MESSAGE });
       else
         reject(

@@ -8,6 +8,7 @@
 
 import { createHash } from 'node:crypto';
 import type { Access, LoginFault, SourcePath } from '../../crds/access.ts';
+import { type Message } from '../model/clauses.ts';
 import type { Reads, ReadsFrame } from './reads.ts';
 
 export type { Access, MountedKey, SourcePath } from '../../crds/access.ts';
@@ -265,20 +266,33 @@ export type Outcome =
       /** How long ago the app reloaded, or the files were put in place. */
       readonly agoMs: number;
     }
-  | {
+  | (Refusal & {
       readonly kind: 'refused';
-      readonly message: string;
       readonly agoMs: number;
       /**
        * Set if the pod has seen this epoch from a newer leader. The assignment was then not tried.
        */
       readonly seen?: Epoch | undefined;
-      /** A login failed, so the refusal says nothing about the revision. */
-      readonly isLoginFailure?: true | undefined;
-      /** The app was told to reload, and then its process was gone or its port was closed. */
-      readonly isAppDown?: true | undefined;
-      readonly obstacle?: Obstacle | undefined;
-    };
+    });
+
+export type Refusal = Message & {
+  /** A login failed, so the refusal says nothing about the revision. */
+  readonly isLoginFailure?: true | undefined;
+  /** The app was told to reload, and then its process was gone or its port was closed. */
+  readonly isAppDown?: true | undefined;
+  readonly obstacle?: Obstacle | undefined;
+};
+
+/** Only the fields of a refusal, and only those that are set. */
+export function pickRefusal({ message, clauses, isLoginFailure, isAppDown, obstacle }: Refusal) {
+  return {
+    message,
+    ...(clauses && { clauses }),
+    ...(isLoginFailure && { isLoginFailure }),
+    ...(isAppDown && { isAppDown }),
+    ...(obstacle && { obstacle }),
+  };
+}
 
 /** The sidecar's answer to an `Assign`. */
 export type Ack = {
@@ -320,15 +334,7 @@ export type Hello = {
     readonly agoMs: number;
   } | null;
   /** The last attempt, if it was refused. It comes from the journal. */
-  readonly refused:
-    | (Try & {
-        readonly message: string;
-        readonly agoMs: number;
-        readonly isLoginFailure?: true | undefined;
-        readonly isAppDown?: true | undefined;
-        readonly obstacle?: Obstacle | undefined;
-      })
-    | null;
+  readonly refused: (Try & Refusal & { readonly agoMs: number }) | null;
   /**
    * The attempt that is under way. Its ack will follow, so a new leader must not treat the pod as
    * unassigned.

@@ -13,6 +13,7 @@ import {
   type Obstacle,
   OPEN_REQUEST_MS,
   type Proof,
+  pickRefusal,
   type Serving,
   type Try,
 } from '../../lib/protocol/protocol.ts';
@@ -39,14 +40,7 @@ export type Report = {
   readonly asked: (Try & { readonly at: number; readonly openAt?: number }) | null;
   /** The last refusal, until the app has reloaded other files, or the refused ones. */
   readonly refused:
-    | (Try & {
-        readonly at: number;
-        readonly message: string;
-        readonly isUnfired?: true;
-        readonly isLoginFailure?: true;
-        readonly isAppDown?: true;
-        readonly obstacle?: Obstacle;
-      })
+    | (Try & ReturnType<typeof pickRefusal> & { readonly at: number; readonly isUnfired?: true })
     | null;
   readonly reads?: ReportedReads;
 };
@@ -85,10 +79,7 @@ export function afterHello(before: Report | undefined, hello: Hello, now: number
       // Only an ack says whether the handle was fired.
       ...(before?.refused && isSameTry(before.refused, refused) && before.refused),
       ...tryOf(refused),
-      message: refused.message,
-      ...(refused.isLoginFailure && { isLoginFailure: true }),
-      ...(refused.isAppDown && { isAppDown: true }),
-      ...(refused.obstacle && { obstacle: refused.obstacle }),
+      ...pickRefusal(refused),
       at: now - refused.agoMs,
     },
     ...(hello.reads && { reads: withTimes(hello.reads, now) }),
@@ -157,10 +148,7 @@ function withOutcome(report: Report, ack: Ack, now: number): Report {
           : {
               ...tryOf(ack),
               at,
-              message: outcome.message,
-              ...(outcome.isLoginFailure && { isLoginFailure: true as const }),
-              ...(outcome.isAppDown && { isAppDown: true as const }),
-              ...(outcome.obstacle && { obstacle: outcome.obstacle }),
+              ...pickRefusal(outcome),
               ...(ack.firedAt === null && { isUnfired: true as const }),
             };
       return {

@@ -6,6 +6,8 @@
  */
 
 import { hash } from 'node:crypto';
+import { type Message, readClauses, writeClauses } from '../../lib/model/clauses.ts';
+import { readOldMessage } from '../../lib/policy/migrate-memory.ts';
 import type { Clock, Log } from '../../lib/process/process.ts';
 import {
   type Ack,
@@ -403,12 +405,14 @@ function handleLeft(pod: LinkPod, state: PodState, { clock, log, onChange }: Fra
 }
 
 /** Every refusal must pass through here before it is stored, logged or reported. */
-function redacted<T extends { readonly message: string }>(
-  { uid }: LinkPod,
-  refusal: T,
-  { redact }: FrameContext,
-): T {
-  return redact ? { ...refusal, message: redact(uid, refusal.message) } : refusal;
+function redacted<T extends Message>({ uid }: LinkPod, refusal: T, { redact }: FrameContext): T {
+  const hide = (text: string) => redact?.(uid, text) ?? text;
+  // The message is redacted whole, because wrong clauses could split a quote.
+  const message = hide(refusal.message);
+  const { clauses } = refusal.clauses
+    ? writeClauses(readClauses(refusal).map((it) => ({ ...it, text: hide(it.text) })))
+    : readOldMessage('PodRefused', message);
+  return { ...refusal, message, ...(clauses && { clauses }) };
 }
 
 /** `firedAt` is the pod's clock, for reports only. */

@@ -68,6 +68,13 @@ const refusalMarks = {
   isLoginFailure: mark,
   isAppDown: mark,
   obstacle: z.enum(OBSTACLES).optional(),
+  // Clauses only shape an explanation, so those of a newer sidecar must not end the stream.
+  clauses: z
+    .array(z.object({ kind: z.enum(['Plain', 'Back']), semicolons: z.int().min(1).optional() }))
+    .min(1)
+    .max(4)
+    .optional()
+    .catch(undefined),
 };
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 const revision = z.string().regex(/^[-.a-z0-9]{1,253}$/);

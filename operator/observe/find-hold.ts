@@ -5,6 +5,7 @@
 
 import { findCheckCommand } from '../../lib/delivery/delivery-fields.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
+import { joinMessages, type Message } from '../../lib/model/clauses.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { compareWithStable } from '../../lib/preflight/content-faults.ts';
@@ -58,20 +59,24 @@ export function findHold(
   const held =
     verdict.kind === 'running'
       ? heldBy('PreflightRunning', 'preflight is checking the edit before any pod gets it')
-      : holdByFault(verdict.kind === 'failed' ? verdict.message : null, edit);
+      : holdByFault(verdict.kind === 'failed' ? verdict : null, edit);
   return { held, isHeldByPreflight: held !== null };
 }
 
 /** A Secret that was written with a faulty ConfigMap waits, too, and may be a revocation. */
-function holdByFault(fault: string | null, edit: ReturnType<typeof findEditToCheck>) {
+function holdByFault(fault: Message | null, edit: ReturnType<typeof findEditToCheck>) {
   if (fault === null || edit === null) return null;
   const { content, stable } = edit;
   const changed = content.sources.filter((it) => !containsContent(stable.sources, it));
   const secret = changed.find(({ kind }) => kind === 'Secret');
-  if (secret === undefined || changed.length === 1 || fault.includes(`Secret ${secret.name}`))
+  if (
+    secret === undefined ||
+    changed.length === 1 ||
+    fault.message.includes(`Secret ${secret.name}`)
+  )
     return heldBy('PreflightFailed', fault);
   const advice = `Secret ${secret.name} is held with it, until you fix or revert that edit`;
-  return heldBy('PreflightFailed', `${fault}; ${advice}`);
+  return heldBy('PreflightFailed', joinMessages([fault, advice]));
 }
 
 /** Starts no check. Of the slow checks, it knows only the recent failures. */

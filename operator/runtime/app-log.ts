@@ -8,6 +8,7 @@ import type { Command } from '../../crds/handles/handle-kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sidecarOf } from '../../lib/inject/claim.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
+import { clause, joinMessages } from '../../lib/model/clauses.ts';
 import type { Measured, Progress, TargetPod } from '../../lib/model/situation.ts';
 import { encryptLog } from '../../lib/policy/encrypted-log.ts';
 import { REFUSAL_FILE } from '../../lib/protocol/command-loop.ts';
@@ -44,12 +45,14 @@ export function withLogCommands(observed: Observed): Observed {
     if (container === undefined || (!isDown && hasAppAnswered)) return pod;
     // By the time a person reads this, the kubelet has restarted the container.
     const command = `kubectl logs -n ${cached.namespace} ${pod.name} -c ${container.name}${isDown ? ' --previous' : ''}`;
-    const cause = exit ? `container ${container.name} exited with code ${exit.code}; ` : '';
-    const message = `${cause}${command} may say why`;
+    const cause = exit
+      ? [clause('Exit', `container ${container.name} exited with code ${exit.code}`)]
+      : [];
+    const said = joinMessages([...cause, clause('Log', `${command} may say why`)]);
     return {
       ...pod,
-      ...(exit && { exit: { at: exit.at, message } }),
-      refused: refused && { ...refused, message: `${refused.message}; ${message}` },
+      ...(exit && { exit: { at: exit.at, ...said } }),
+      refused: refused && { ...refused, ...joinMessages([refused, said]) },
     };
   });
   return { ...observed, situation: { ...situation, pods } };
@@ -65,7 +68,7 @@ function withOutputCommand(pod: TargetPod, cached: Pod, policy: ReloadPolicy): T
     const files = commands.map((it) => `${commandMountPath(sidecar, it)}/${REFUSAL_FILE}`);
     return `kubectl exec -n ${cached.namespace} ${name} -c ${container} -- tail ${files.join(' ')}`;
   }).join(' or ');
-  return { ...pod, refused: { ...refused, message: `${refused.message}; ${command} may say why` } };
+  return { ...pod, refused: { ...refused, ...joinMessages([refused, `${command} may say why`]) } };
 }
 
 function listHandleCommands({ spec: { handle } }: ReloadPolicy): readonly Command[] {

@@ -7,6 +7,7 @@
  * A try ends as `unsure` if the app may still be running other files than the last good ones.
  */
 
+import { clause, joinMessages, type Message } from '../../lib/model/clauses.ts';
 import { isRollback } from '../../lib/protocol/protocol.ts';
 import {
   type AppProcesses,
@@ -95,20 +96,24 @@ function failGoingBack(
   now: number,
 ): Decision {
   const lastGood = describeLastGood(state.journal);
-  const restored = `the files are those of ${lastGood} again`;
+  const restored = clause('Back', `the files are those of ${lastGood} again`);
   // An app that is down cannot be told to go back. It will start with the restored files.
   if (currentTry.isAppDown && currentTry.step !== 'back')
     return endAsRefused(state, currentTry, restored, true, now);
   // A closed port in `verifyBack` may be a mistake in `handle.verify`.
   if (absent && currentTry.step !== 'verifyBack') {
-    const after = `then the app was down; ${restored}`;
+    const after = joinMessages(['then the app was down', restored]);
     return endAsRefused(state, { ...currentTry, isAppDown: true }, after, true, now);
   }
   const isOnlyUnverified = login !== undefined && currentTry.step === 'verifyBack';
   const after = isOnlyUnverified
-    ? `told the app to go back to ${lastGood}`
-    : `going back to ${lastGood} failed: ${message}`;
+    ? sayTold(lastGood)
+    : clause('Plain', `going back to ${lastGood} failed: ${message}`);
   return endAsRefused(state, currentTry, after, true, now);
+}
+
+function sayTold(lastGood: string): Message {
+  return clause('Plain', `told the app to go back to ${lastGood}`);
 }
 
 /** Starts to restore the last good files. `fired`: the app may have loaded the refused files. */
@@ -153,7 +158,7 @@ export function advanceBack(
       if (currentTry.fired && state.next === null)
         return enterStep(state, { ...currentTry, step: 'precheckBack' }, now);
       const unsure = currentTry.fired || state.journal.unsure;
-      const after = `the files are those of ${lastGood} again`;
+      const after = clause('Back', `the files are those of ${lastGood} again`);
       return endAsRefused(state, currentTry, after, unsure, now);
     }
     case 'precheckBack': {
@@ -163,10 +168,10 @@ export function advanceBack(
     case 'fireBack':
       if (currentTry.assign.handle.verify !== null)
         return enterStep(state, { ...currentTry, step: 'verifyBack' }, now);
-      return endAsRefused(state, currentTry, `told the app to go back to ${lastGood}`, false, now);
+      return endAsRefused(state, currentTry, sayTold(lastGood), false, now);
     case 'verifyBack': {
       const nextState = markDraining(state, currentTry.before);
-      return endAsRefused(nextState, currentTry, `back on ${lastGood}`, false, now);
+      return endAsRefused(nextState, currentTry, clause('Back', `back on ${lastGood}`), false, now);
     }
   }
 }

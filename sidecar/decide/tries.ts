@@ -5,7 +5,14 @@
  * a revision's files, and to "fire" is to tell the app to reload.
  */
 
-import type { Assign, Handle, Outcome, Proof } from '../../lib/protocol/protocol.ts';
+import { joinMessages, type Message } from '../../lib/model/clauses.ts';
+import {
+  type Assign,
+  type Handle,
+  type Outcome,
+  type Proof,
+  pickRefusal,
+} from '../../lib/protocol/protocol.ts';
 import { pickFields } from '../../lib/text/json.ts';
 import { closeQuote } from '../../lib/text/quote.ts';
 import { runnerFor } from '../handles/index.ts';
@@ -14,7 +21,6 @@ import {
   type FailedTry,
   type Journal,
   type LastGood,
-  refusalMarks,
   type StagedTry,
   storedRevisions,
   type Untold,
@@ -32,9 +38,8 @@ export function beginTry(state: SidecarState, assign: Assign, now: number): Deci
   if (refused !== null && isSameTry(refused, assign)) {
     const outcome = {
       kind: 'refused',
-      message: refused.message,
       agoMs: now - refused.at,
-      ...refusalMarks(refused),
+      ...pickRefusal(refused),
     } as const;
     return { state, effects: [ack(journal, assign, outcome, refused.firedAt)] };
   }
@@ -131,31 +136,31 @@ function withLastGood(
 
 /**
  * Ends a try with a refusal. `after` describes what happened to the files and the app, or is null
- * if nothing changed.
+ * if nothing changed. A string continues the clause of the failure.
  */
 export function endAsRefused(
   state: SidecarState,
   currentTry: FailedTry,
-  after: string | null,
+  after: Message | string | null,
   unsure: boolean,
   now: number,
 ): Decision {
   const { assign } = currentTry;
   const { content, revision, attempt } = assign;
-  const ownMessage =
-    after === null ? currentTry.message : `${closeQuote(currentTry.message)}; ${after}`;
-  const cause = findEarlierCause(state.journal, currentTry) ?? {
-    ...currentTry,
-    message: ownMessage,
-  };
-  const { message, firedAt } = cause;
+  const failure = after === null ? currentTry.message : closeQuote(currentTry.message);
+  const own =
+    typeof after === 'string'
+      ? { message: `${failure}; ${after}` }
+      : joinMessages(after === null ? [failure] : [failure, after]);
+  const cause = findEarlierCause(state.journal, currentTry) ?? { ...currentTry, ...own };
+  const { firedAt } = cause;
   const journal: Journal = {
     ...state.journal,
     try: null,
     unsure,
-    refused: { content, revision, attempt, message, at: now, firedAt, ...refusalMarks(cause) },
+    refused: { content, revision, attempt, at: now, firedAt, ...pickRefusal(cause) },
   };
-  const outcome = { kind: 'refused', message, agoMs: 0, ...refusalMarks(cause) } as const;
+  const outcome = { kind: 'refused', agoMs: 0, ...pickRefusal(cause) } as const;
   return endTry({ ...state, journal }, ack(journal, assign, outcome, firedAt), now);
 }
 

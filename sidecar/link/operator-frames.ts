@@ -25,6 +25,7 @@ import {
   MAX_TEXT_BYTES,
   PROTOCOL_VERSION,
   type ProbeRequest,
+  pickRefusal,
   type SeenSource,
   type Try,
   type Verify,
@@ -45,7 +46,7 @@ import {
   string,
 } from '../handles/frame-fields.ts';
 import { readHandle } from '../handles/index.ts';
-import { type Journal, refusalMarks, revisionsIn } from '../state/journal.ts';
+import { type Journal, revisionsIn } from '../state/journal.ts';
 
 /**
  * Parses a text frame of the operator. Returns null for an unknown type. Throws if it is malformed:
@@ -358,9 +359,8 @@ export function buildHello(journal: Journal, now: number, storedCaDigest: string
     },
     refused: refused && {
       ...idOf(refused),
-      message: refused.message,
       agoMs: msSince(refused.at),
-      ...refusalMarks(refused),
+      ...pickRefusal(refused),
     },
     // The step `leave` undoes a try that a newer assignment has replaced. Such a try is not
     // reported.

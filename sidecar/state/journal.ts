@@ -6,14 +6,15 @@
 
 import fs from 'node:fs';
 import path from 'node:path';
-import type {
-  Assign,
-  Attempt,
-  Epoch,
-  FileEntry,
-  Handle,
-  Obstacle,
-  Proof,
+import {
+  type Assign,
+  type Attempt,
+  type Epoch,
+  type FileEntry,
+  type Handle,
+  type Obstacle,
+  type Proof,
+  type Refusal,
 } from '../../lib/protocol/protocol.ts';
 
 /**
@@ -89,8 +90,8 @@ export type LastGood = DiskRevision & {
 };
 
 type Refused = Pick<Assign, 'content' | 'revision' | 'attempt'> &
-  Pick<FailedTry, 'message' | 'firedAt'> &
-  RefusalMarks & { readonly at: number };
+  Pick<FailedTry, 'firedAt'> &
+  Refusal & { readonly at: number };
 
 /** One try to apply an assignment, in its current step. Only one step runs at a time. */
 export type Try =
@@ -165,17 +166,6 @@ export type FailedTry = {
   /** When the time of the failed reload would have ended. Absent if the app was not reloaded. */
   readonly timesOutAt?: number;
 };
-
-/** The fields of a refusal that the operator's decisions depend on. */
-type RefusalMarks = Pick<FailedTry, 'isLoginFailure' | 'isAppDown' | 'obstacle'>;
-
-export function refusalMarks({ isLoginFailure, isAppDown, obstacle }: RefusalMarks): RefusalMarks {
-  return {
-    ...(isLoginFailure && { isLoginFailure }),
-    ...(isAppDown && { isAppDown }),
-    ...(obstacle && { obstacle }),
-  };
-}
 
 /**
  * The process that gets a signal, and its children before the signal. Pids are reused, so each has

@@ -7,6 +7,7 @@
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { stableIn } from '../../../crds/reload-policy-status.ts';
 import { sourcesOf } from '../../../crds/source.ts';
+import { joinMessages, type Message } from '../../../lib/model/clauses.ts';
 import type { SourceFault } from '../../../lib/model/reasons.ts';
 import type { Progress } from '../../../lib/model/situation.ts';
 import { findUndoneChange } from '../../../lib/preflight/content-faults.ts';
@@ -63,8 +64,8 @@ export function changesTogether({ spec, status }: ReloadPolicy, reading: Reading
  * Builds the `held` state of sources that cannot roll out. Returns null if `message` is null, so
  * that callers can chain several checks with `??`.
  */
-export function heldBy(reason: SourceFault, message: string | null) {
-  return message === null ? null : ({ kind: 'held', reason, message } as const);
+export function heldBy(reason: SourceFault, fault: Message | string | null) {
+  return fault === null ? null : ({ kind: 'held', reason, ...joinMessages([fault]) } as const);
 }
 
 /**

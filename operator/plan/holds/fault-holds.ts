@@ -3,6 +3,7 @@
  * pods get no pin. Each returns null if it does not apply. holds.ts has their order.
  */
 
+import { asText } from '../../../lib/model/reasons.ts';
 import type { Millis, Situation, TargetPod } from '../../../lib/model/situation.ts';
 import { formatTime } from '../../../lib/model/words.ts';
 import { awaitsLogin, isNextStart, isSince, runsCandidate, unpinnedSince } from '../pods/index.ts';
@@ -14,7 +15,7 @@ import { currentNoRoom } from './no-room.ts';
 /** The pods belong to an older policy, so no rollout can move them, whatever its cause. */
 export function holdByConflict({ source }: Snapshot): Hold | null {
   if (source.kind !== 'held' || source.reason !== 'PolicyConflict') return null;
-  return holdIndefinitely({ reason: source.reason, text: source.message });
+  return holdIndefinitely({ reason: source.reason, ...asText(source) });
 }
 
 /**
@@ -24,7 +25,7 @@ export function holdByConflict({ source }: Snapshot): Hold | null {
 export function holdBySources({ source }: Snapshot, { restart, isUndo }: Cause): Hold | null {
   if (source.kind !== 'held' || restart !== null) return null;
   if (isUndo && holdsOnlyTheEdit(source)) return null;
-  return holdIndefinitely({ reason: source.reason, text: source.message });
+  return holdIndefinitely({ reason: source.reason, ...asText(source) });
 }
 
 /** These reasons hold an edit, but not an undo, whose revision the pods have run before. */

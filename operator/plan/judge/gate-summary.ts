@@ -1,5 +1,6 @@
 /** Sums up the gates of a wave that has passed, for the wave's record in the status. */
 
+import { cutMessage, joinMessages, type Message } from '../../../lib/model/clauses.ts';
 import { type FindingCode, rankByFinding } from '../../../lib/model/findings.ts';
 import { sayVerdict } from '../../../lib/model/words.ts';
 import { cut } from '../../../lib/text/cut.ts';
@@ -14,16 +15,18 @@ import {
 } from './measurements.ts';
 
 /** What the gates saw in this bake. Undefined if the wave had no bake of its own. */
-export function sayGates(view: View): string | undefined {
+export function sayGates(view: View): Message | undefined {
   const { policy } = view;
   if (policy.gates.length === 0 || !hadOwnBake(view)) return undefined;
   // If the bake is too short for the gate `errors` to have a result, the message says so.
   const isShort = openBakeMs(view) < MIN_JUDGED_BAKE_MS;
   const verdicts = judgeGates(view).map((verdict) => {
     const isTooShort = isShort && verdict.isUnjudged && isErrorsGate(view, verdict);
-    return isTooShort ? { ...verdict, message: 'not judged: the bake is too short' } : verdict;
+    const message = isTooShort ? 'not judged: the bake is too short' : verdict.message;
+    const hasNoResult = verdict.isUnjudged && !verdict.isDryRun;
+    return sayVerdict({ ...verdict, message }, hasNoResult ? 'Unjudged' : 'Gate');
   });
-  return cut(verdicts.map(sayVerdict).join('; '), LISTED_MESSAGE_MAX);
+  return cutMessage(joinMessages(verdicts), LISTED_MESSAGE_MAX);
 }
 
 /** The most serious finding of the gates in this bake. */

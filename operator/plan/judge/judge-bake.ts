@@ -10,11 +10,13 @@
  */
 
 import { isLastWave } from '../../../lib/model/progress.ts';
+import { asText } from '../../../lib/model/reasons.ts';
 import type { GateVerdict, Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
 import {
   baking,
   earliest,
   formatTime,
+  listMessages,
   sayShortBakes,
   sayVerdict,
   sentence,
@@ -66,7 +68,10 @@ export function judgeBake(
   const until = earliest(gates.map((gate) => gate.until ?? null));
   if (unmeasurable.length === 0) return { ...wait, until };
   const unknown: Reason[] = [
-    { reason: 'GateUnknown', text: sentence(unmeasurable.map(sayVerdict)) },
+    {
+      reason: 'GateUnknown',
+      ...asText(listMessages(unmeasurable.map((it) => sayVerdict(it, 'Gate')))),
+    },
   ];
   if (gates.some(({ kind }) => kind === 'pause')) unknown.push({ reason: 'AwaitingGateFix' });
   return { ...wait, until, reasons: unknown };

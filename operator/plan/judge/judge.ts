@@ -5,11 +5,12 @@
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Failure, GateVerdict, Reason, TargetPod } from '../../../lib/model/situation.ts';
-import { earliest, sayVerdict, sentence } from '../../../lib/model/words.ts';
+import { earliest, listMessages, sayVerdict, sentence } from '../../../lib/model/words.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { findObstacles, sayLostPods } from '../move/index.ts';
 import {
   countMissing,
+  findRefusalGate,
   reportsDeadline,
   startDeadlines,
   startedPods,
@@ -77,9 +78,12 @@ function awaitsReleasePods(view: ActiveView): boolean {
 }
 
 function failureOfGates(view: ActiveView, failed: readonly GateVerdict[]): Failure {
+  const refusalGate = findRefusalGate(view.policy)?.name;
+  const say = (it: GateVerdict) =>
+    sayVerdict(it, it.isRejection || it.gate === refusalGate ? 'Rejection' : 'Gate');
   return {
     reason: reasonOfFailedGates(view, failed),
-    message: sentence(failed.map(sayVerdict)),
+    ...listMessages(failed.map(say)),
     ...(isOwnControl(view, failed) && { awaitsRecovery: true }),
     gates: failed.map(({ gate, message }) => ({ gate, message: cut(message, LISTED_MESSAGE_MAX) })),
   };

@@ -25,6 +25,8 @@ import { unjudged, verdictOf } from './create-verdict.ts';
 import { faultIn, judgeFaults } from './gate-faults.ts';
 import { controlPods, isOnAllPods, measurementsOf } from './measurements.ts';
 
+const DRY_RUN = { isUnjudged: true, isDryRun: true } as const;
+
 /** Judges each gate in the current bake. Unknown is neither pass nor fail. */
 export function judgeGates(view: View): readonly GateVerdict[] {
   return view.policy.gates.map((gate) => {
@@ -32,7 +34,7 @@ export function judgeGates(view: View): readonly GateVerdict[] {
     const verdict = allowForUrgency(view, gate, usual);
     // A dry run is shown, and never waited for.
     if (isDryRun(gate) && verdict.kind !== 'pass')
-      return { ...verdict, kind: 'pass', message: `dry run: ${verdict.message}`, isUnjudged: true };
+      return { ...verdict, kind: 'pass', message: `dry run: ${verdict.message}`, ...DRY_RUN };
     return verdict;
   });
 }

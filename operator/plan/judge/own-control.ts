@@ -10,6 +10,7 @@
  * Without that evidence, the edit keeps its second try.
  */
 
+import { joinMessages } from '../../../lib/model/clauses.ts';
 import type { Failure, GateVerdict, Measure, Millis } from '../../../lib/model/situation.ts';
 import { earliest, latest } from '../../../lib/model/words.ts';
 import {
@@ -74,8 +75,9 @@ export function findConfirmedFailure(snapshot: Snapshot): Failure | null {
   const check = findRecoveryCheck(snapshot);
   if (!check?.result?.hasRecovered) return null;
   const recalled = recallFailure(snapshot.state, check.failure);
-  const message = 'text' in recalled ? recalled.text : check.failure.message;
-  return { reason: 'GateFailed', message: `${message}; the rollback has cured that` };
+  const said =
+    'text' in recalled ? { message: recalled.text, clauses: recalled.clauses } : check.failure;
+  return { reason: 'GateFailed', ...joinMessages([said, 'the rollback has cured that']) };
 }
 
 /**

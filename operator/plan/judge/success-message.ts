@@ -1,5 +1,6 @@
 /** Gives the message of a rollout that has succeeded. */
 
+import { clause, joinMessages, type Message, prefixMessage } from '../../../lib/model/clauses.ts';
 import { rankByFinding, sayFindings } from '../../../lib/model/findings.ts';
 import { findEvidence } from '../../../lib/model/progress.ts';
 import type { WaveRecord } from '../../../lib/model/situation.ts';
@@ -13,8 +14,8 @@ import { judgeGates } from './measured-gates.ts';
 import { wasRolloutBlind } from './seen-signals.ts';
 
 /** Findings come first, because a long message is cut. */
-export function sayChecked(view: ActiveView): string {
-  return [...sayFindings(view.rollout.waves), ...sayArrival(view), sayChecks(view)].join('; ');
+export function sayChecked(view: ActiveView): Message {
+  return joinMessages([...sayFindings(view.rollout.waves), ...sayArrival(view), sayChecks(view)]);
 }
 
 /** With `restartOn.auto`, only the rollout knows whether pods have reloaded or were replaced. */
@@ -36,7 +37,7 @@ function sayArrival(view: ActiveView): readonly string[] {
 }
 
 /** Says what was checked or skipped, for example "3 pods stayed Ready for 30s". */
-function sayChecks(view: ActiveView): string {
+function sayChecks(view: ActiveView): Message | string {
   const { rollout, answers, now } = view;
   const applied = answers.filter(({ answer }) => answer.kind === 'applied').length;
   const count = applied + countPodsThatLeftWave(view);
@@ -47,7 +48,10 @@ function sayChecks(view: ActiveView): string {
   if (rollout.noWaves !== null)
     return `${pods} became Ready; no bake and no gate ran, since ${NO_WAVES[rollout.noWaves].words}`;
   if (promoter !== null)
-    return `${pods} became Ready; ${promoter} skipped the last bake and its gates`;
+    return joinMessages([
+      `${pods} became Ready`,
+      clause('Person', `${promoter} skipped the last bake and its gates`),
+    ]);
   const skipped = rollout.skippedGates.map(
     (gate) => `gate ${gate} was skipped, since it failed on stable, too`,
   );
@@ -67,15 +71,14 @@ function sayChecks(view: ActiveView): string {
   // The next template may end the last bake before its gates have a result: see early-success.ts.
   const gates = rollout.kind === 'Baking' ? judgeGates(view) : [];
   const unfinished = gates.filter(({ kind }) => kind === 'wait').map(({ gate }) => gate);
-  return [
+  return joinMessages([
     `${pods} stayed Ready for ${baked}`,
     ...(isBlind ? ['judged by probes only, since no gate saw enough requests'] : []),
     ...unfinished.map(
       (gate) => `the next change came before gate ${gate} had judged the last wave`,
     ),
-    // The figures come last: the one line of a success ends before them.
     ...sayGatesOfWaves(rollout.waves),
-  ].join('; ');
+  ]);
 }
 
 /**
@@ -93,13 +96,13 @@ function countPodsThatLeftWave(view: ActiveView): number {
  * A wave's `gates` is the text about the gates that it passed. Two waves are reported at most: the
  * first has the longest bake, and the last has all pods. A wave with a finding replaces the first.
  */
-function sayGatesOfWaves(waves: readonly WaveRecord[]): readonly string[] {
-  const summaries = waves.flatMap(({ gates, finding }, i) =>
-    gates === undefined ? [] : { gates, finding, wave: i + 1 },
+function sayGatesOfWaves(waves: readonly WaveRecord[]): readonly Message[] {
+  const summaries = waves.flatMap(({ gates, clauses, finding }, i) =>
+    gates === undefined ? [] : { message: gates, clauses, finding, wave: i + 1 },
   );
   const first = rankByFinding(summaries.slice(0, -1))[0] ?? summaries[0];
   const last = summaries.at(-1);
   if (first === undefined || last === undefined) return [];
-  if (first.gates === last.gates) return [first.gates];
-  return [first, last].map(({ gates, wave }) => `in wave ${wave}, ${gates}`);
+  if (first.message === last.message) return [first];
+  return [first, last].map((it) => prefixMessage(`in wave ${it.wave}, `, it));
 }

@@ -2,7 +2,9 @@
  * Records failed targets in the quarantine, and turns their failures into reasons for the status.
  */
 
+import { cutMessage } from '../../../lib/model/clauses.ts';
 import { INITIAL_PROGRESS, isQuarantined } from '../../../lib/model/progress.ts';
+import { asText } from '../../../lib/model/reasons.ts';
 import type {
   Failure,
   Millis,
@@ -33,7 +35,7 @@ export function addToQuarantine(
   { now }: Pick<Snapshot, 'now'>,
   state: State,
   { revision, specs }: Target,
-  { reason, message, handle, awaitsRecovery }: Failure,
+  { reason, message, clauses, handle, awaitsRecovery }: Failure,
 ): State {
   const { rollout, quarantined } = state;
   const entry: Quarantined = {
@@ -41,7 +43,7 @@ export function addToQuarantine(
     ...(specs !== undefined && { specs }),
     at: now,
     reason,
-    message: cut(shortenDigests(message), LISTED_MESSAGE_MAX),
+    ...cutMessage({ message: shortenDigests(message), clauses }, LISTED_MESSAGE_MAX),
     ...(handle && { handle }),
     ...(awaitsRecovery && { awaitsRecovery }),
     rollout: rollout.number,
@@ -59,8 +61,8 @@ export function findFailure(
   return quarantined.find((entry) => entry.revision === revision);
 }
 
-export function reasonOfFailure(revision: Revision, { reason, message }: Failure): Reason {
-  return { reason, revision, text: message };
+export function reasonOfFailure(revision: Revision, failure: Failure): Reason {
+  return { reason: failure.reason, revision, ...asText(failure) };
 }
 
 /**
@@ -78,10 +80,10 @@ export function recallFailure(
 }
 
 export function cutFailure(failure: Failure): Failure {
-  const { reason, message, handle, awaitsRecovery, pods, gates } = failure;
+  const { reason, handle, awaitsRecovery, pods, gates } = failure;
   return {
     reason,
-    message: cut(message, MESSAGE_MAX),
+    ...cutMessage(failure, MESSAGE_MAX),
     ...(handle && { handle }),
     ...(awaitsRecovery && { awaitsRecovery }),
     ...(pods && { pods }),

@@ -3,9 +3,9 @@
  * meanwhile. move/assign.ts sends the pods back.
  */
 
-import { joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
+import { asText, joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { earliest, sentence } from '../../../lib/model/words.ts';
+import { earliest, listMessages, sentence } from '../../../lib/model/words.ts';
 import { findRollbackBlockers, returnsAtOnce, whyReplacementsWait } from '../move/index.ts';
 import {
   countedRevision,
@@ -66,7 +66,7 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   // - No pod is left, because another policy has taken them before they were back on stable.
   const mayBeBlockedBySources = isWaiting ? deadline === null : pods.length === 0;
   if (source.kind === 'held' && mayBeBlockedBySources)
-    return withReasons(state, [{ reason: source.reason, text: source.message }]);
+    return withReasons(state, [{ reason: source.reason, ...asText(source) }]);
   if (isWaiting) return withReasons(state, sayWaiting(view, stable, awaited), deadline);
   return { state: recordOutcome(view, stable, answers), wakeAt: view.now };
 }
@@ -91,7 +91,7 @@ function recordOutcome(view: View, stable: Revision, answers: readonly PodAnswer
   const { state, rollout } = view;
   const reasons = sayLastFailure(state) ?? whyGoingBack(state, stable);
   const failures = [
-    ...answers.flatMap((it) => (it.kind === 'failed' ? it.failure.message : [])),
+    ...answers.flatMap((it) => (it.kind === 'failed' ? it.failure : [])),
     ...sayRefusedInlineConfig(view),
   ];
   if (failures.length === 0) {
@@ -101,7 +101,10 @@ function recordOutcome(view: View, stable: Revision, answers: readonly PodAnswer
   return {
     ...state,
     rollout: endAs(rollout, { kind: 'Idle', outcome: 'RollbackFailed' }),
-    reasons: [...reasons, { reason: 'PodsNotBack', revision: stable, text: sentence(failures) }],
+    reasons: [
+      ...reasons,
+      { reason: 'PodsNotBack', revision: stable, ...asText(listMessages(failures)) },
+    ],
   };
 }
 

@@ -15,6 +15,7 @@
  * move/trial-pod.ts says whether we cause that second start, or wait for it.
  */
 
+import { clause } from '../../../lib/model/clauses.ts';
 import { INITIAL_ROLLOUT_RECORD } from '../../../lib/model/progress.ts';
 import type {
   Millis,
@@ -156,7 +157,10 @@ function refuseStable(view: View, { pod, message }: StartTrial, fallback: Target
   const edit = state.stable ?? fallback;
   const failure = cutFailure({
     reason: 'PodRestarted',
-    message: `${pod} cannot start on ${edit.revision} (${message}), but has started on ${fallback.revision}. That has happened twice`,
+    ...clause(
+      'Exit',
+      `${pod} cannot start on ${edit.revision} (${message}), but has started on ${fallback.revision}. That has happened twice`,
+    ),
   });
   // The edits after the fallback have had no start either, so they need their waves again.
   const place = state.earlier.findIndex(({ revision }) => revision === fallback.revision);

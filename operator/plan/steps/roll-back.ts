@@ -3,6 +3,7 @@
  * pod to stable, and await-return.ts waits for them.
  */
 
+import { joinMessages } from '../../../lib/model/clauses.ts';
 import { isByPerson } from '../../../lib/model/reasons.ts';
 import type { Failure, Reason } from '../../../lib/model/situation.ts';
 import { isOldSpecLost } from '../releases/index.ts';
@@ -54,7 +55,7 @@ function isEditTakenBack(rollout: ActiveRollout, { reason }: Failure): boolean {
 function warnOfHalfRollback(view: ActiveView, failure: Failure): Failure {
   if (!isOldSpecLost(view) || view.releases.length > 0) return failure;
   const warning = 'the old pod template is gone, so the old config is tried in the new one';
-  return { ...failure, message: `${failure.message}; ${warning}` };
+  return { ...failure, ...joinMessages([failure, warning]) };
 }
 
 /**

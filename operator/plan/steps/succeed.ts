@@ -1,5 +1,6 @@
 /** Active → Idle: the candidate becomes stable. */
 
+import { asText } from '../../../lib/model/reasons.ts';
 import { sayChecked } from '../judge/index.ts';
 import { hasRenewedSource, recordsOfRollout, unpassedReleases } from '../releases/index.ts';
 import {
@@ -28,7 +29,7 @@ export function succeed(view: ActiveView): State {
     releases: state.releases.map((it) =>
       it.rollout === rollout.number ? { ...it, isPassed: true } : it,
     ),
-    reasons: [{ reason: 'Succeeded', revision: candidate, text: sayChecked(view) }],
+    reasons: [{ reason: 'Succeeded', revision: candidate, ...asText(sayChecked(view)) }],
   });
 }
 

@@ -4,8 +4,15 @@
  * status. reload-answer.ts judges a pod that reloads in place.
  */
 
+import { clause } from '../../../lib/model/clauses.ts';
 import { isHealthFailure } from '../../../lib/model/reasons.ts';
-import type { Millis, Pin, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import {
+  type Failure,
+  type Millis,
+  type Pin,
+  type Revision,
+  type TargetPod,
+} from '../../../lib/model/situation.ts';
 import { appendToMessage } from '../../../lib/model/words.ts';
 import {
   allowedFailures,
@@ -78,7 +85,7 @@ function judgePod(snapshot: Snapshot, pod: TargetPod, revision: Revision): PodAn
 function withExit(answer: PodAnswer, { exit, running }: TargetPod): PodAnswer {
   if (answer.kind !== 'failed' || !isHealthFailure(answer.failure.reason)) return answer;
   if (exit === undefined || !isSince(exit.at, running?.at ?? 0)) return answer;
-  return { ...answer, failure: appendToMessage(answer.failure, exit.message) };
+  return { ...answer, failure: appendToMessage(answer.failure, exit) };
 }
 
 function isReplaced(pod: TargetPod): pod is ReplacedPod {
@@ -113,7 +120,7 @@ function judgeReplacedPod(snapshot: Snapshot, pod: ReplacedPod, revision: Revisi
   const firstOverLimit = restartsAfterReady(pod).toSorted((a, b) => a - b)[policy.restarts];
   const failsAt = (firstOverLimit ?? pod.unreadySince ?? 0) + UNREADY_MS;
   const message = `${pod.name} restarted on ${revision}: ${sayTrouble(pod.pin)}`;
-  return markSuspect(awaitUntil(pod, now, failsAt, failedAnswer('PodRestarted', message)));
+  return markSuspect(awaitUntil(pod, now, failsAt, failedStart(pod, 'PodRestarted', message)));
 }
 
 /** Judges a pod that cannot start, has tried too often, or is still trying. Otherwise null. */
@@ -127,12 +134,12 @@ function judgeFirstStart(
   // The pod refers to immutable objects, so a container that cannot start now will never start.
   if (!ready && pin.trouble?.cause === 'config') return failedAnswer('PodNotReady', message);
   const { failedStarts } = countExits(pod);
-  if (failedStarts > MAX_FAILED_STARTS) return failedAnswer('PodRestarted', message);
+  if (failedStarts > MAX_FAILED_STARTS) return failedStart(pod, 'PodRestarted', message);
   if (failedStarts === 0 || !isYetToServe(pod) || pin.trouble?.cause === 'outside') return null;
 
   const isEarly = mayRefuseEarly(snapshot, pod);
   const hasUsedItsStarts = pin.trouble !== null && (pin.exits ?? 0) >= EARLY_REFUSAL_EXITS;
-  if (isEarly && hasUsedItsStarts) return failedAnswer('PodRestarted', message);
+  if (isEarly && hasUsedItsStarts) return failedStart(pod, 'PodRestarted', message);
 
   const answer = judgeReadiness(snapshot, pod, revision);
   if (answer.kind !== 'awaited') return answer;
@@ -185,8 +192,9 @@ function judgeReadiness(
   }
   // The pod has never been Ready. Its timeout runs from its latest start.
   const deadline = Math.max(begunAt, ...restarts) + timeoutMs(policy, pin);
-  if (trouble !== null) return failAt(deadline, `failed on ${revision}: ${trouble.message}`);
-  return failAt(deadline, `runs ${revision}, and is not Ready`);
+  if (trouble === null) return failAt(deadline, `runs ${revision}, and is not Ready`);
+  const message = `${name} failed on ${revision}: ${trouble.message}`;
+  return awaitUntil(pod, now, deadline, failedStart(pod, 'PodNotReady', message));
 }
 
 /** The pod is awaited until that time. Then its answer is `afterwards`. */
@@ -207,6 +215,12 @@ function awaitUntil(
 /** Pods on stable stay during such a wait: see move/keep-stable.ts. */
 function markSuspect(answer: PodAnswer): PodAnswer {
   return answer.kind === 'awaited' ? { ...answer, isSuspect: true } : answer;
+}
+
+/** `text` quotes the pod's trouble, which has an exit code if a container has ended. */
+function failedStart({ pin }: ReplacedPod, reason: Failure['reason'], text: string): PodAnswer {
+  const said = clause(pin.trouble?.cause === 'ended' ? 'Exit' : 'Plain', text);
+  return { kind: 'failed', failure: { reason, ...said } };
 }
 
 function sayTrouble({ trouble }: Pin): string {

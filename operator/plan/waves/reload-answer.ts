@@ -4,6 +4,7 @@
  * revision (the "ack") and stay connected. Then the app has to be Ready, without too many restarts.
  */
 
+import { prefixMessage } from '../../../lib/model/clauses.ts';
 import { READINESS_GATE } from '../../../lib/model/progress.ts';
 import type {
   Failure,
@@ -57,9 +58,9 @@ export function readSidecarAnswer(
   const { policy, leaderSince } = snapshot;
   const { name, asked, running, refused } = pod;
   if (isExhausted(snapshot, pod, revision)) {
-    const message = `${name} refused ${revision}: ${refused?.message}`;
+    const said = prefixMessage(`${name} refused ${revision}: `, refused ?? { message: '' });
     const handle = refused?.isUnfired && policy.handleDigest;
-    const failure: Failure = { reason: 'PodRefused', message, ...(handle && { handle }) };
+    const failure: Failure = { reason: 'PodRefused', ...said, ...(handle && { handle }) };
     return { kind: 'failed', failure };
   }
   if (asked?.revision === revision) {
