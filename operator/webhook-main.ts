@@ -41,9 +41,9 @@ import { answerProbe } from './webhook/admission-review.ts';
 import { createAutoscalerWait } from './webhook/await-autoscaler.ts';
 import { createDeferrals } from './webhook/defer-pods.ts';
 import { endBounds } from './webhook/end-bounds.ts';
+import { createFencing } from './webhook/fence-workloads.ts';
 import { createPolicyFinder } from './webhook/find-policies.ts';
 import { createFixCheck, createFixNotice } from './webhook/fixed-edits.ts';
-import { createHolding } from './webhook/hold-workloads.ts';
 import { CA, followSecret, servingIn, TOKEN } from './webhook/keys.ts';
 import { createPinning } from './webhook/pinning.ts';
 import { createRefusalGuard } from './webhook/refused-pods.ts';
@@ -214,7 +214,7 @@ function createReviewer(
     pullSecrets: options.sidecarPullSecrets,
     operator: `${leaderHost}:${LINK_PORT}`,
   };
-  const { askSlot, askHold, askDefer, askFailing } = createLeaderClient({
+  const { askSlot, askFence, askDefer, askFailing } = createLeaderClient({
     origin: `https://${leaderHost}:${SLOT_PORT}`,
     servername: leaderHost,
     access,
@@ -222,8 +222,8 @@ function createReviewer(
   });
   const knownPolicies = (policyNamespace?: string) => policiesIn(policies.list(policyNamespace));
   const isFixed = createFixCheck({ kube, token: () => access()?.token ?? null, clock });
-  const holding = createHolding({
-    askHold,
+  const fencing = createFencing({
+    askFence,
     askFailing,
     isFixed,
     policies: knownPolicies,
@@ -263,8 +263,8 @@ function createReviewer(
   });
   const answer = (body: string, isHurried: boolean, entry: WebhookEntry) => {
     if (entry === 'probe') return answerProbe(body, async () => (await askFailing()) !== 'away');
-    if (entry === 'hold') return holding.answer(body, isHurried);
-    if (entry === 'refused-generation') return holding.answerShield(body);
+    if (entry === 'hold') return fencing.answer(body, isHurried);
+    if (entry === 'refused-generation') return fencing.answerShield(body);
     return answerPod(body, isHurried, entry === 'reinject');
   };
   return { answer, boundSweeper };

@@ -268,7 +268,8 @@ function viewOfStatus(policy: ReloadPolicy, reloads: readonly Reload[]): View {
 function findSourceFault(reasons: readonly Reason[]): Situation['source'] | undefined {
   for (const it of reasons) {
     const reason = SOURCE_FAULTS.find((code) => code === it.reason);
-    if (reason !== undefined) return { kind: 'held', reason, message: 'text' in it ? it.text : '' };
+    if (reason !== undefined)
+      return { kind: 'blocked', reason, message: 'text' in it ? it.text : '' };
   }
   return undefined;
 }

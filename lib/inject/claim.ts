@@ -73,9 +73,9 @@ export function boundingPolicy(
   const { spec, status } = policy;
   // No edit can come with this template. A pod that we delay could start on a later edit, and we
   // may not replace that pod.
-  const { harm, holds = [] } = status?.memory ?? {};
-  const isHoldHarmful = readsLive(policy) && harm !== undefined && holds.length === 0;
-  if (isHoldHarmful && spec.releases !== 'All') return null;
+  const { harm, holds: fences = [] } = status?.memory ?? {};
+  const isFenceHarmful = readsLive(policy) && harm !== undefined && fences.length === 0;
+  if (isFenceHarmful && spec.releases !== 'All') return null;
   const isTurnedOff = spec.releases === 'None' || spec.mode === 'Leave';
   const hasStable = status?.stableRevision !== undefined;
   const hasConflict = hasReason(policy, 'PolicyConflict');

@@ -120,7 +120,7 @@ test('a source over the 64 MiB budget of its namespace is held until another is 
   for (let i = 0; i <= 64; i++) {
     edit(`web-${i}`, { a: megabyte });
     const { kind } = await readBy(`${i}`, { ...web, name: `web-${i}` });
-    assert.equal(kind, i < 64 ? 'present' : 'held');
+    assert.equal(kind, i < 64 ? 'present' : 'blocked');
   }
   assert.match(
     nameOrMessage(await readBy('64', { ...web, name: 'web-64' })),
@@ -139,7 +139,7 @@ test('keys count against the budget even if their values are empty', async () =>
     kinds.push((await readBy(`${i}`, { ...web, name: `web-${i}` })).kind);
   }
   // A key counts as 512 bytes, so 26 sources of 5,000 keys fit into 64 MiB.
-  assert.equal(kinds.indexOf('held'), 26);
+  assert.equal(kinds.indexOf('blocked'), 26);
 });
 
 test('a Secret with the mark of a renewing tool is listed as renewed, and a ConfigMap is not', async () => {

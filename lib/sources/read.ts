@@ -34,7 +34,7 @@ import { MAX_KEYS, type VersionOf } from './source-kinds.ts';
  * The current content of a policy's sources.
  * - `present`: the sources give a revision.
  * - `unknown`: the API server could not be read.
- * - `held`: a source is missing or too large, so the pods keep their config.
+ * - `blocked`: a source is missing or too large, so the pods keep their config.
  */
 export type Reading =
   | {
@@ -56,7 +56,7 @@ export type Reading =
     }
   | { readonly kind: 'unknown'; readonly message: string }
   | {
-      readonly kind: 'held';
+      readonly kind: 'blocked';
       readonly reason: SourceFault;
       readonly message: string;
       readonly observed: readonly ObservedSource[];
@@ -130,8 +130,8 @@ export function sourceReader(
       const { resourceVersion } = object;
       return { kind: source.kind, name: source.object ?? source.name, resourceVersion };
     });
-    const held = (reason: SourceFault, message: string): Reading => ({
-      kind: 'held',
+    const blocked = (reason: SourceFault, message: string): Reading => ({
+      kind: 'blocked',
       reason,
       message,
       observed,
@@ -140,7 +140,7 @@ export function sourceReader(
       .filter(({ source, object }) => object === null && !source.optional)
       .map(({ source }) => `${source.kind} ${source.object ?? source.name}`);
     if (missing.length > 0)
-      return held(
+      return blocked(
         'SourceMissing',
         `${missing.toSorted().join(', ')} does not exist: the pods keep their config`,
       );
@@ -148,18 +148,18 @@ export function sourceReader(
     const overMemoryLimit = found.find(({ object }) => object?.isLeftOut)?.source;
     if (overMemoryLimit !== undefined) {
       const message = `there is no room for ${overMemoryLimit.kind} ${overMemoryLimit.name}: the sources of a namespace have at most ${MAX_NAMESPACE_BYTES} bytes together`;
-      return held('SourceTooLarge', message);
+      return blocked('SourceTooLarge', message);
     }
     const withTooManyKeys = found.find(
       ({ object }) => object !== null && object.files.length > MAX_KEYS,
     )?.source;
     if (withTooManyKeys !== undefined) {
       const message = `${withTooManyKeys.kind} ${withTooManyKeys.name} has more than ${MAX_KEYS} keys, the limit for all sources of a policy together: remove keys`;
-      return held('SourceTooLarge', message);
+      return blocked('SourceTooLarge', message);
     }
 
     const revision = await cachedRevision(namespace, found);
-    if (revision instanceof Problem) return held('SourceTooLarge', revision.message);
+    if (revision instanceof Problem) return blocked('SourceTooLarge', revision.message);
     return { kind: 'present', revision, observed, ...readMetadata(found) };
   }
 }

@@ -29,7 +29,7 @@ const policy = {
   spec: { sources: [{ configMap: { name: 'web' } }, { secret: { name: 'db' } }], handle: {} },
   status: { rollout: 1, outcome: 'Succeeded', stableRevision: STABLE.name, revisions: [STABLE] },
 } as unknown as ReloadPolicy;
-const MISSING = { source: { kind: 'held', reason: 'SourceMissing', message: 'gone' } } as const;
+const MISSING = { source: { kind: 'blocked', reason: 'SourceMissing', message: 'gone' } } as const;
 
 async function aSubject(changes: Partial<Situation>) {
   return { policy, situation: { ...(await aRestartingCluster(1)).situation(), ...changes } };

@@ -33,7 +33,7 @@ import type { ActContext } from './act-context.ts';
 import { acceptsUndo } from './advised-requests.ts';
 import { findHandleFaults } from './check-handles.ts';
 import { buildSourceTable, findRefusedChecksums } from './record-sources.ts';
-import { renewHolds } from './renew-holds.ts';
+import { renewFences } from './renew-fences.ts';
 import { collectNotes } from './rollout-notes.ts';
 
 export type Recorded = {
@@ -129,7 +129,7 @@ export async function record(
 /** Builds `status.memory`, except for the planner's progress. crds/memory.ts has the schema. */
 function buildMemory(
   observed: Observed,
-  { progress, exempted, untriedTemplates, heldTemplates, fleet }: Plan,
+  { progress, exempted, untriedTemplates, fencedTemplates, fleet }: Plan,
   input: StatusInput,
   context: ActContext,
 ): StatusFacts['memory'] {
@@ -156,7 +156,7 @@ function buildMemory(
     ...(situation.harm && { harm: situation.harm }),
     ...(chosen && { chosen }),
     ...(observed.succession.remembered && { workloads: observed.succession.remembered }),
-    holds: renewHolds(observed, heldTemplates, context.cache.unmoved.get(policy.metadata.uid)),
+    holds: renewFences(observed, fencedTemplates, context.cache.unmoved.get(policy.metadata.uid)),
     templates: listKnownTemplates(observed).filter((name) => !untriedTemplates?.includes(name)),
     refusedChecksums: findRefusedChecksums(observed, progress),
     otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),

@@ -96,7 +96,7 @@ function offerSlots(
 
 /** The sources cannot be read, so nobody would notice that a Secret has changed. */
 function hidesRotations(source: Observed['situation']['source']): boolean {
-  return source.kind === 'held' && ['SourceMissing', 'SourceTooLarge'].includes(source.reason);
+  return source.kind === 'blocked' && ['SourceMissing', 'SourceTooLarge'].includes(source.reason);
 }
 
 function listSlots(pods: readonly Pod[]): ReadonlySet<string> {

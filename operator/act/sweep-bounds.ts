@@ -9,7 +9,7 @@ import { boundingPolicy } from '../../lib/inject/claim.ts';
 import { BY_NAMESPACE, createQueue, type Queue, type Time } from '../../lib/kube/queue.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
 import { policiesIn } from '../../lib/policy/read-policy.ts';
-import { findStoredHold, mayBeRestored } from '../../lib/policy/stored-holds.ts';
+import { findFence, mayBeRestored } from '../../lib/policy/stored-fences.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import { removeBound } from '../../lib/workloads/replica-sets.ts';
 import type { Template } from '../../lib/workloads/templates.ts';
@@ -110,7 +110,7 @@ export function sweepBounds(
   function staysBounded(policy: ReloadPolicy, sets: readonly Template[]): boolean {
     if (!isWebhookAway(webhook.state()) && !context.isOff(policy.metadata.namespace)) return true;
     const isRefused = sets.some(({ bound }) => bound?.role === 'refused');
-    return isRefused || findStoredHold(policy, sets[0]?.owner?.key ?? '')?.expiresAt === null;
+    return isRefused || findFence(policy, sets[0]?.owner?.key ?? '')?.expiresAt === null;
   }
 
   function warn(error: unknown): void {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
-import { OUTAGE_AFTER_MS } from '../../lib/policy/stored-holds.ts';
+import { OUTAGE_AFTER_MS } from '../../lib/policy/stored-fences.ts';
 import { workloadId } from '../../lib/workloads/workload-id.ts';
 import { createSlots } from '../webhook/slots/slots.ts';
 import type { ActContext } from './act-context.ts';
@@ -22,7 +22,7 @@ test('an outage wakes each controller that was refused, once', async () => {
 test('a controller is not woken for pods that we have replaced since its refusal', async () => {
   const { slots, unfinishedSince, wakeAt } = await refuseDeletes();
   unfinishedSince.clear();
-  slots.hold(uid, new Map());
+  slots.fence(uid, new Map());
   await wakeAt(0);
   unfinishedSince.set(uid, 0);
   assert.deepEqual(await wakeAt(OUTAGE_AFTER_MS), []);
@@ -32,7 +32,7 @@ test('a controller is woken once when a refused delete becomes allowed', async (
   const { slots, unfinishedSince, wakeAt } = await refuseDeletes();
   unfinishedSince.clear();
   assert.deepEqual(await wakeAt(0), []);
-  slots.hold(uid, new Map(REFUSED.map((name) => [name, name === 'db-1' ? 'refused' : 'allowed'])));
+  slots.fence(uid, new Map(REFUSED.map((name) => [name, name === 'db-1' ? 'refused' : 'allowed'])));
   // The controller of web has tried again by itself.
   await slots.keeps(uid, 'web-2');
   assert.deepEqual(await wakeAt(0), ['db-2']);
@@ -52,7 +52,7 @@ async function refuseDeletes() {
   let now = 0;
   const unfinishedSince = new Map([[uid, 0]]);
   const slots = createSlots({ now: () => now, unfinishedSince });
-  slots.hold(uid, new Map(REFUSED.map((name) => [name, 'refused'])));
+  slots.fence(uid, new Map(REFUSED.map((name) => [name, 'refused'])));
   for (const name of [...REFUSED, 'cache-0']) await slots.keeps(uid, name, true);
   const pods = [...REFUSED, 'cache-0'].map((name) => ({
     namespace: 'shop',

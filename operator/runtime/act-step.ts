@@ -39,14 +39,14 @@ export async function act(
   if (hasTwoDrivers && mayChangeDriver(situation.progress, progress)) return null;
   const { uid } = policy.metadata;
   const { cache } = context;
-  context.slots.hold(uid, adaptDeletions(observed, planned, context));
+  context.slots.fence(uid, adaptDeletions(observed, planned, context));
   // `restarts` is null only for a policy that observes. A policy with sidecars has it too.
   if (restarts === null) {
     markFinished(uid, new Set(), context);
     return null;
   }
   // If one of the next steps throws, no hold is renewed.
-  cache.unmoved.set(uid, new Set(planned.heldTemplates?.map(({ owner }) => owner)));
+  cache.unmoved.set(uid, new Set(planned.fencedTemplates?.map(({ owner }) => owner)));
   const tryAgainAt = await restart(observed, planned, restarts, context);
   // A ReplicaSet grows only after the webhook has the offer, which says what its pods start with.
   const unsized = await writeSets(observed, planned.sets, context);

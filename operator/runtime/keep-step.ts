@@ -135,7 +135,7 @@ function asSourceFault(
   const message = isUnprotected
     ? `new pods read ${source.kind} ${source.name} itself, and are not protected: ${refusal}`
     : refusal;
-  return { kind: 'held', reason: 'RevisionNotKept', message };
+  return { kind: 'blocked', reason: 'RevisionNotKept', message };
 }
 
 /**

@@ -198,7 +198,7 @@ test('a ConfigMap with 150,000 keys holds its policy, and reading stops at the k
     { kind: 'ConfigMap', name: 'web', keys: null, optional: false },
   ]);
   assert.equal(
-    reading.kind === 'held' && reading.message,
+    reading.kind === 'blocked' && reading.message,
     `ConfigMap web has more than ${MAX_KEYS} keys, the limit for all sources of a policy together: remove keys`,
   );
   assert.equal(buffers.mock.callCount(), MAX_KEYS + 1);

@@ -44,7 +44,7 @@ for (const [given, editedAt, marks, expected] of [
       workloadOf: () => workload,
       classOf() {},
       shapeOf: () => readConfigShape({ spec: { containers: [{ name: 'app' }] } }, {}),
-      slots: { offer() {}, limit() {}, hold() {}, expected: () => [] },
+      slots: { offer() {}, limit() {}, fence() {}, expected: () => [] },
       sources: {
         read: async () => ({ ...reading, editedAt: new Map([['ConfigMap/web', editedAt]]) }),
       },

@@ -56,7 +56,7 @@ test('a recorded step has its Event, metric and span, though acting on it fails'
   const spans: unknown[] = [];
   let offer = () => {};
   const { reconcileOnce, countedOutcomes, events } = setUp(REVERTED, {
-    slots: { offer: () => offer(), hold() {} },
+    slots: { offer: () => offer(), fence() {} },
     traces: { add: (added: readonly unknown[]) => spans.push(...added) },
   });
   await reconcileOnce();
@@ -200,9 +200,9 @@ test('a hold is not renewed while our own deletes of pods are refused', async ()
 
 test('a controller may delete the pod that we are deleting, and no other', async () => {
   const answers = new Set<string>();
-  const hold = (_: string, decisions: Map<string, string>) =>
+  const fence = (_: string, decisions: Map<string, string>) =>
     answers.add([...decisions.values()].toSorted().join());
-  const { expiryAt } = aRelease({ slots: { offer() {}, hold } }, 'DaemonSet');
+  const { expiryAt } = aRelease({ slots: { offer() {}, fence } }, 'DaemonSet');
   await expiryAt(0);
   await expiryAt(1);
   assert.ok(answers.has('allowed,refused'), [...answers].join(' '));
@@ -211,8 +211,8 @@ test('a controller may delete the pod that we are deleting, and no other', async
 
 test('a controller may delete no pod until the watch shows our own delete', async () => {
   let decisions = new Map<string, string>();
-  const hold = (_: string, latest: typeof decisions) => (decisions = latest);
-  const slots = { offer() {}, hold };
+  const fence = (_: string, latest: typeof decisions) => (decisions = latest);
+  const slots = { offer() {}, fence };
   const { cluster, expiryAt, pods, templates } = aRelease({ slots }, 'DaemonSet');
   await expiryAt(0);
   await expiryAt(1);
@@ -294,7 +294,7 @@ test('a policy is held, with a valid status, if its pods refer to more than 64 s
     optional: false,
   }));
   const { reconcileOnce, status } = setUp(ReloadPolicy.parse({ ...REVERTED, spec, status: {} }), {
-    slots: { expected: () => new Set(), offer() {}, hold() {} },
+    slots: { expected: () => new Set(), offer() {}, fence() {} },
     discovery: { sourcesFor: async () => found },
     isLabelled: () => true,
   });
@@ -317,7 +317,7 @@ test('discovery is skipped and reported if pods have a quarter of a million refe
     refersTo: Array.from({ length: 256 }, (_, n) => `ConfigMap/a${i}-${n}`),
   }));
   const { reconcileOnce, status } = setUp(ReloadPolicy.parse({ ...REVERTED, spec, status: {} }), {
-    slots: { expected: () => new Set(), offer() {}, hold() {} },
+    slots: { expected: () => new Set(), offer() {}, fence() {} },
     discovery: { sourcesFor: () => assert.fail('sources were looked for') },
     pods: { list: () => pods },
     workloadOf: () => undefined,
@@ -360,7 +360,7 @@ for (const [what, more] of [
         })),
       );
       const { reconcileOnce } = setUp(policy, {
-        slots: { offer() {}, hold() {} },
+        slots: { offer() {}, fence() {} },
         pods: { list: () => pods },
         workloadOf: (_: string, owner: WorkloadId) => ({ ...workload, owner }),
         templatesOf: () => templates,
@@ -423,7 +423,7 @@ test('preflight is told to forget its edit while the policy only observes', asyn
   };
   await setUp(ReloadPolicy.parse({ ...REVERTED, spec: { ...REVERTED.spec, mode: 'Observe' } }), {
     checks,
-    slots: { offer() {}, hold() {} },
+    slots: { offer() {}, fence() {} },
   }).reconcileOnce();
   assert.deepEqual(edits, [null]);
 });
@@ -509,7 +509,7 @@ test("in the operator's own namespace no pod takes part in restarts, and the sta
       firstOrdinal: 0,
       stuck: null,
     }),
-    slots: { expected: () => new Set(), offer() {}, hold() {} },
+    slots: { expected: () => new Set(), offer() {}, fence() {} },
     isLabelled: () => true,
   });
   await reconcileOnce();
@@ -557,7 +557,7 @@ test('a policy that only observes writes nothing but its status, and says what a
         firstOrdinal: 0,
         stuck: null,
       }),
-      slots: { expected: () => new Set(), offer: forbidden, hold() {} },
+      slots: { expected: () => new Set(), offer: forbidden, fence() {} },
       publishCa: forbidden,
     },
     { store: forbidden, writeStable: forbidden, isStableWritten: () => false },
@@ -612,7 +612,7 @@ for (const handle of [{ restart: {} }, { fileWatch: {}, restartOn: { variables: 
     const offers: Offer[] = [];
     const { reconcileOnce, status } = setUp(
       aPausedPolicy(handle, r1),
-      { slots: { offer: (_: string, offer: Offer) => offers.push(offer), hold() {} } },
+      { slots: { offer: (_: string, offer: Offer) => offers.push(offer), fence() {} } },
       { store: async () => 'it does not match the digest in its name' },
     );
     await reconcileOnce();
@@ -657,9 +657,9 @@ for (const reason of ['SourceMissing', 'SourceTooLarge'] as const)
     const offers: Offer[] = [];
     const paused = aPausedPolicy({ restart: {} }, r1);
     const status = { ...paused.status, memory: withUnedited('db', 'a'.repeat(16)) };
-    const reading = { kind: 'held', reason, message: 'ConfigMap web', observed: [] };
+    const reading = { kind: 'blocked', reason, message: 'ConfigMap web', observed: [] };
     await setUp(ReloadPolicy.parse({ ...paused, status }), {
-      slots: { offer: (_: string, offer: Offer) => offers.push(offer), hold() {} },
+      slots: { offer: (_: string, offer: Offer) => offers.push(offer), fence() {} },
       sources: { read: async () => reading },
     }).reconcileOnce();
     assert.deepEqual(offers.at(-1)?.liveSecrets, ['db']);

@@ -9,7 +9,7 @@ import type { Millis } from '../../lib/model/situation.ts';
 import { earliest } from '../../lib/model/words.ts';
 import { dependsOnWorkloads } from '../../lib/policy/read-policy.ts';
 import { record } from '../act/record.ts';
-import { nextRenewalAt } from '../act/renew-holds.ts';
+import { nextRenewalAt } from '../act/renew-fences.ts';
 import { limitSlots } from '../act/restart.ts';
 import { tellSeen } from '../act/tell-seen.ts';
 import { findShrunkSets, writeSets } from '../act/write-bounds.ts';

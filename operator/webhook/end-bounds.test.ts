@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { passingTime } from '../../lib/kube/testing/passing-time.ts';
-import { OUTAGE_AFTER_MS } from '../../lib/policy/stored-holds.ts';
+import { OUTAGE_AFTER_MS } from '../../lib/policy/stored-fences.ts';
 import { BOUND_LABEL } from '../../lib/workloads/replica-sets.ts';
 import { endBounds } from './end-bounds.ts';
 

@@ -11,12 +11,12 @@ import { boundingPolicy, keepsLiveOut } from '../../lib/inject/claim.ts';
 import { type Kube, type KubeObject, listInPages, pathIn } from '../../lib/kube/client.ts';
 import { BY_NAMESPACE, createQueue, type Queue, type Time } from '../../lib/kube/queue.ts';
 import {
-  findStoredHold,
+  type Fence,
+  fencesTemplate,
+  findFence,
   hasExpired,
-  holdsTemplate,
   OUTAGE_AFTER_MS,
-  type StoredHold,
-} from '../../lib/policy/stored-holds.ts';
+} from '../../lib/policy/stored-fences.ts';
 import type { Log } from '../../lib/process/process.ts';
 import { controllerIn } from '../../lib/workloads/pod-marks.ts';
 import {
@@ -27,8 +27,8 @@ import {
 } from '../../lib/workloads/replica-sets.ts';
 import { workloadId } from '../../lib/workloads/workload-id.ts';
 import { endDetachedAtZero, findUnfinishedNamespaces } from './end-detached.ts';
+import { findWaitingSet, wouldBeFenced } from './fence-without-leader.ts';
 import type { IsFixed } from './fixed-edits.ts';
-import { findWaitingSet, wouldBeHeld } from './hold-without-leader.ts';
 import { blocksScaleUp, isAtZero, readOwner, readSets } from './read-owner.ts';
 import { type AskFailing, isReportedFailing, policyUidIn } from './slots/ask-slot.ts';
 
@@ -101,7 +101,7 @@ export function endBounds(options: EndBoundsOptions): Pick<Queue, 'stop'> {
     const isFailing: IsFailing = (policy, workload) => {
       if (policy === null) return false;
       const isReported = isReportedFailing(reported, policy.metadata.uid, workload);
-      return isReported || hasExpired(findStoredHold(policy, workload), now());
+      return isReported || hasExpired(findFence(policy, workload), now());
     };
     const reportedUids = new Set([...reported].map(policyUidIn));
     const hasFailingWorkload = ({ metadata, status }: ReloadPolicy) =>
@@ -147,36 +147,36 @@ export function endBounds(options: EndBoundsOptions): Pick<Queue, 'stop'> {
     const [policy = null] = sets.flatMap((set) => set.policy ?? []);
     if (!isFailing(policy, first.owner.key)) return true;
     if (policy === null) return false;
-    const hold = findStoredHold(policy, first.owner.key);
+    const fence = findFence(policy, first.owner.key);
     const hasRefused = sets.some(({ isRefused }) => isRefused);
-    if ((hold !== undefined || hasRefused) && (await isStillHeld(first, hold))) return true;
+    if ((fence !== undefined || hasRefused) && (await isStillFenced(first, fence))) return true;
     return isOutage() && keepsLiveOut(policy) && (await awaitsFix(policy, first));
   }
 
-  /** The Deployment has got its template in this outage, and hold-workloads.ts has capped it. */
+  /** The Deployment has got its template in this outage, and fence-workloads.ts has capped it. */
   async function awaitsFix(policy: ReloadPolicy, set: BoundedSet): Promise<boolean> {
     const workload = await readOwner(kube, set);
     if (typeof workload === 'string') return workload === 'unknown';
-    if (workload.template === findStoredHold(policy, set.owner.key)?.template) return false;
+    if (workload.template === findFence(policy, set.owner.key)?.template) return false;
     const name = await findWaitingSet(kube, workload, LIST_TIMEOUT_MS);
-    return name !== null && (await wouldBeHeld(policy, { workload, name }, isFixed));
+    return name !== null && (await wouldBeFenced(policy, { workload, name }, isFixed));
   }
 
   /**
-   * Without a stored hold, as after an upgrade or a lost status, a `refused` bound stands for it.
+   * Without a stored fence, as after an upgrade or a lost status, a `refused` bound stands for it.
    */
-  async function isStillHeld(set: BoundedSet, hold: StoredHold | undefined): Promise<boolean> {
+  async function isStillFenced(set: BoundedSet, fence: Fence | undefined): Promise<boolean> {
     const deployment = await readOwner(kube, set);
-    if (deployment === 'unknown') return !hasExpired(hold, now());
+    if (deployment === 'unknown') return !hasExpired(fence, now());
     if (deployment === 'gone') return false;
     // After a scale from zero, only the leader could raise the stable set.
     if (deployment.wanted > 0 && (await isAtZero(kube, deployment, LIST_TIMEOUT_MS))) return false;
-    if (hold !== undefined && !holdsTemplate(hold, deployment.template, now())) return false;
+    if (fence !== undefined && !fencesTemplate(fence, deployment.template, now())) return false;
     // No other scale-up may spread a template that has failed, or waits for a person.
-    if (hold?.expiresAt === null) return true;
+    if (fence?.expiresAt === null) return true;
     const sets = await readSets(kube, deployment, LIST_TIMEOUT_MS);
     if (sets === 'unknown') return true;
-    if (hold !== undefined) return !blocksScaleUp(sets, deployment.wanted);
+    if (fence !== undefined) return !blocksScaleUp(sets, deployment.wanted);
     return sets.some(
       ({ bound, digest }) => bound?.role === 'refused' && digest === deployment.template,
     );

@@ -57,7 +57,7 @@ type ReconcileInput = {
   readonly contents: readonly RevisionContent[];
   /** An older policy manages the same pods. */
   readonly hasConflict: boolean;
-  readonly isHeldByPreflight: boolean;
+  readonly isBlockedByPreflight: boolean;
   /** The next edit, if some pods may lack the room for it. */
   readonly largeEdit: RevisionContent | null;
   readonly hasRevoked: boolean;
@@ -149,7 +149,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     addresses,
     /** The policy has `restartOn`, and this rollout replaces its pods. */
     isReplacing,
-    heldForRoom: room.held,
+    roomFault: room.fault,
     ...missing,
     isAddingSidecars,
     situation: {
@@ -310,7 +310,7 @@ function readsLive(policy: ReloadPolicy, pod: Pod): boolean {
  * pods.
  */
 function isLeavingNow(
-  { policy, reading, progress, isHeldByPreflight }: ReconcileInput,
+  { policy, reading, progress, isBlockedByPreflight }: ReconcileInput,
   pods: readonly Pod[],
   context: Pick<ObserveContext, 'isLabelled'>,
 ): boolean {
@@ -318,7 +318,7 @@ function isLeavingNow(
   return mayLeaveNow({
     progress,
     live: reading.kind === 'present' ? reading.revision.name : null,
-    isHeldByPreflight,
+    isBlockedByPreflight,
     hasManagedPods: pods.some(ownedBy(policy)),
     isLabelled: context.isLabelled(policy.metadata.namespace),
   });

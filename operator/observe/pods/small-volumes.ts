@@ -13,8 +13,8 @@ import { sentence } from '../../../lib/model/words.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { Workload } from '../../../lib/workloads/workloads.ts';
-import type { Readings } from '../find-hold.ts';
-import { heldBy } from '../sources/edits.ts';
+import type { Readings } from '../find-source-fault.ts';
+import { blockedBy } from '../sources/edits.ts';
 import { isChangingTemplate } from '../workloads/observe-workloads.ts';
 import type { PodInput } from './restarting-pods.ts';
 
@@ -61,7 +61,7 @@ function findSmallPods({ files }: RevisionContent, policy: ReloadPolicy, pods: r
   return pods.filter((pod) => sizeOf(pod) < neededMib && pod.lostAt === undefined);
 }
 
-/** Returns the pods that we replace to make room for the edit, and the hold until all have room. */
+/** Returns the pods that we replace to make room for the edit, and the fault until all have room. */
 export function makeRoom(
   edit: RevisionContent | null,
   policy: ReloadPolicy,
@@ -70,7 +70,7 @@ export function makeRoom(
   harmOf: (workload: Workload) => Harm | null,
 ) {
   const replaced = new Set<Uid>();
-  if (edit === null) return { replaced, held: null };
+  if (edit === null) return { replaced, fault: null };
   const kept = new Map<string, Harm>();
   for (const pod of findSmallPods(edit, policy, pods)) {
     const workload = pod.owner === null ? undefined : workloadOf(pod.owner.key);
@@ -79,8 +79,8 @@ export function makeRoom(
     else kept.set(pod.name, podHarm);
   }
   const cause = `the edit has ${edit.files.length} keys, and needs new pods with larger volumes`;
-  if (replaced.size > 0) return { replaced, held: heldBy('MakingRoom', cause) };
+  if (replaced.size > 0) return { replaced, fault: blockedBy('MakingRoom', cause) };
   const stay = sentence([...kept].map(([name, why]) => `${name} stays, because ${HARMS[why]}`));
-  const held = heldBy('PodsTooSmall', kept.size === 0 ? null : `${cause}: ${stay}`);
-  return { replaced, held };
+  const fault = blockedBy('PodsTooSmall', kept.size === 0 ? null : `${cause}: ${stay}`);
+  return { replaced, fault };
 }

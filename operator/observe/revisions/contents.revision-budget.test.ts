@@ -67,7 +67,7 @@ function aNamespace(otherPolicies: number, bytes?: Buffer, stored = aRevision('e
 // If `bytes` is set, the other policies share that Buffer. Otherwise each has its own 4 MB.
 for (const [otherPolicies, bytes, edit, kind, why] of [
   [49, undefined, aRevision('new'), 'present', 'the fiftieth large revision of a namespace fits'],
-  [50, undefined, aRevision('new'), 'held', 'the next large one does not fit'],
+  [50, undefined, aRevision('new'), 'blocked', 'the next large one does not fit'],
   [50, undefined, aRevision('new', SMALL), 'present', 'a small one still fits'],
   [70, undefined, STABLE, 'present', 'stable always fits'],
   [
@@ -93,7 +93,7 @@ for (const [otherPolicies, bytes, edit, kind, why] of [
       new Map(),
       context,
     );
-    assert.equal(isOverBudget(reading) ? 'held' : 'present', kind);
+    assert.equal(isOverBudget(reading) ? 'blocked' : 'present', kind);
     assert.equal(kept().includes('new'), kind === 'present' && edit.name === 'new');
   });
 

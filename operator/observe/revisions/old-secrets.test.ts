@@ -13,7 +13,7 @@ import { findRevoked, type RevocationInput } from './old-secrets.ts';
 
 const STABLE = contentOf('old', 'Secret');
 const OBSERVED = [{ kind: 'Secret', name: 'web', resourceVersion: '1' } as const];
-const MISSING: Reading = { kind: 'held', reason: 'SourceMissing', message: '', observed: [] };
+const MISSING: Reading = { kind: 'blocked', reason: 'SourceMissing', message: '', observed: [] };
 const UNKNOWN: Reading = { kind: 'unknown', message: '' };
 const REVOKED = { name: 'web', digest: STABLE.sources[0]?.digest ?? '' };
 const DELETED = { ...REVOKED, deleted: 'web' };

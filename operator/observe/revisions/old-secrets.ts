@@ -76,7 +76,7 @@ function isUnusedAndMissing(source: SourceRef, { read, pods }: RevocationInput):
   const mayHaveValue = ({ phase, refersTo = [], managed, sidecars }: Pod) =>
     phase !== 'ended' &&
     (refersTo.includes(copy) || (phase === 'Running' && (managed || sidecars !== undefined)));
-  const isSourceMissing = read.kind === 'held' && read.reason === 'SourceMissing';
+  const isSourceMissing = read.kind === 'blocked' && read.reason === 'SourceMissing';
   return isSourceMissing && !pods.some(mayHaveValue);
 }
 

@@ -64,8 +64,8 @@ export function changesTogether({ spec, status }: ReloadPolicy, reading: Reading
  * Builds the `held` state of sources that cannot roll out. Returns null if `message` is null, so
  * that callers can chain several checks with `??`.
  */
-export function heldBy(reason: SourceFault, fault: Message | string | null) {
-  return fault === null ? null : ({ kind: 'held', reason, ...joinMessages([fault]) } as const);
+export function blockedBy(reason: SourceFault, fault: Message | string | null) {
+  return fault === null ? null : ({ kind: 'blocked', reason, ...joinMessages([fault]) } as const);
 }
 
 /**

@@ -26,7 +26,7 @@ import {
   observeWorkloads,
   templateOfPod,
 } from '../workloads/observe-workloads.ts';
-import { heldBy, isNewChange } from './edits.ts';
+import { blockedBy, isNewChange } from './edits.ts';
 import { withSourceNames, withSources } from './list-sources.ts';
 
 /** A template counts as just applied for this long. */
@@ -81,10 +81,10 @@ export async function readLiveContent(
   context: ObserveContext,
 ) {
   const { policy, workloads, sources, tooManyMessage } = listed;
-  const holdBeforeRead =
-    heldBy('PolicyTooLarge', refusal) ??
-    heldBy('SourceTooLarge', tooManyMessage) ??
-    heldBy('RightMissing', missingRight(policy, context.sees));
+  const faultBeforeRead =
+    blockedBy('PolicyTooLarge', refusal) ??
+    blockedBy('SourceTooLarge', tooManyMessage) ??
+    blockedBy('RightMissing', missingRight(policy, context.sees));
   const hasNewTemplate = workloads.owners
     .filter(isChangingTemplate)
     .some((it) => !isOnlyRestarted(it));
@@ -92,10 +92,10 @@ export async function readLiveContent(
   // Sources that are not read keep the versions that the status has.
   const lastObserved = policy.status?.observedSources ?? [];
   const read =
-    holdBeforeRead === null
+    faultBeforeRead === null
       ? await context.sources.read(key, sources, { isFresh })
-      : { ...holdBeforeRead, observed: lastObserved };
-  return { read, holdBeforeRead, lastObserved, hasNewTemplate };
+      : { ...faultBeforeRead, observed: lastObserved };
+  return { read, faultBeforeRead, lastObserved, hasNewTemplate };
 }
 
 /**

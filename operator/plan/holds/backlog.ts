@@ -39,7 +39,7 @@ function endsBacklog(before: Snapshot, { rollout, stable, reasons }: State): boo
   const { source } = before;
   const hasCaughtUp = liveRevision(source) === stable?.revision;
   const hasFailed = isActive(rollout) ? rollout.failed !== null : wasGivenUp(rollout);
-  const isBlocked = source.kind === 'held' && source.reason !== 'PreflightRunning';
+  const isBlocked = source.kind === 'blocked' && source.reason !== 'PreflightRunning';
   const isStopped = isNextStart(before) || reasons.some((it) => traitsOf(it)?.endsBacklog);
   return hasCaughtUp || hasFailed || isBlocked || isStopped || rollout.startedBy?.kind !== 'Edit';
 }

@@ -1,6 +1,6 @@
 /**
  * Decides whether preflight checks an edit before any pod gets it, and with which checks.
- * operator/observe/find-hold.ts calls this before the plan is made, and starts the checks.
+ * operator/observe/find-source-fault.ts calls this before the plan is made, and starts the checks.
  */
 
 import type { Owner, Revision } from '../../../lib/model/situation.ts';

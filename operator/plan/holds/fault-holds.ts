@@ -14,7 +14,7 @@ import { currentNoRoom } from './no-room.ts';
 
 /** The pods belong to an older policy, so no rollout can move them, whatever its cause. */
 export function holdByConflict({ source }: Snapshot): Hold | null {
-  if (source.kind !== 'held' || source.reason !== 'PolicyConflict') return null;
+  if (source.kind !== 'blocked' || source.reason !== 'PolicyConflict') return null;
   return holdIndefinitely({ reason: source.reason, ...asText(source) });
 }
 
@@ -23,15 +23,15 @@ export function holdByConflict({ source }: Snapshot): Hold | null {
  * An undo is held only by a fault that concerns more than the edit.
  */
 export function holdBySources({ source }: Snapshot, { restart, isUndo }: Cause): Hold | null {
-  if (source.kind !== 'held' || restart !== null) return null;
-  if (isUndo && holdsOnlyTheEdit(source)) return null;
+  if (source.kind !== 'blocked' || restart !== null) return null;
+  if (isUndo && blocksOnlyTheEdit(source)) return null;
   return holdIndefinitely({ reason: source.reason, ...asText(source) });
 }
 
 /** These reasons hold an edit, but not an undo, whose revision the pods have run before. */
-export function holdsOnlyTheEdit({
+export function blocksOnlyTheEdit({
   reason,
-}: Situation['source'] & { readonly kind: 'held' }): boolean {
+}: Situation['source'] & { readonly kind: 'blocked' }): boolean {
   const isTooLarge =
     reason === 'RevisionsTooLarge' || reason === 'MakingRoom' || reason === 'PodsTooSmall';
   return isTooLarge || reason === 'PreflightRunning' || reason === 'PreflightFailed';

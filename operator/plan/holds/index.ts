@@ -4,7 +4,7 @@ export { sayAwaitingArgo } from './argo-holds.ts';
 export { findTooFastSources, isLongBacklog, trackBacklog } from './backlog.ts';
 export { type Burst, burstOf } from './bursts.ts';
 export { choosePreflight, isOnlyRestarted } from './choose-preflight.ts';
-export { holdsOnlyTheEdit } from './fault-holds.ts';
+export { blocksOnlyTheEdit } from './fault-holds.ts';
 export { awaitsApproval, listAnswers, replacesPodsFor } from './fleet-holds.ts';
 export { createFleetJudge, isCounted } from './fleet-limit.ts';
 export {

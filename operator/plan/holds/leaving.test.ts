@@ -19,7 +19,7 @@ function onR1(changes: Partial<Progress> = {}): Progress {
 const AT_REST: LeaveFacts = {
   progress: onR1(),
   live: 'r1',
-  isHeldByPreflight: false,
+  isBlockedByPreflight: false,
   hasManagedPods: true,
   isLabelled: true,
 };
@@ -33,7 +33,7 @@ const CASES: readonly (readonly [boolean, string, Partial<LeaveFacts>])[] = [
   [false, 'an edit can still roll out', { live: 'r2' }],
   [false, 'a template is rolling out', { progress: onR1({ candidate: 'r1' }) }],
   [false, 'the sources cannot be read', { live: null, isLabelled: false }],
-  [false, 'preflight holds the edit', { ...UNLABELLED_EDIT, isHeldByPreflight: true }],
+  [false, 'preflight holds the edit', { ...UNLABELLED_EDIT, isBlockedByPreflight: true }],
   [
     false,
     'the edit has failed, and waits for a person',

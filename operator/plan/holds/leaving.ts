@@ -12,7 +12,7 @@ export type LeaveFacts = {
   readonly progress: Progress | null;
   /** The sources' revision, or null if they cannot be read. */
   readonly live: Revision | null;
-  readonly isHeldByPreflight: boolean;
+  readonly isBlockedByPreflight: boolean;
   /** Some pod still has our pin or sidecar. */
   readonly hasManagedPods: boolean;
   /** The namespace has opted in, so new pods can be pinned. */
@@ -34,8 +34,8 @@ function isLiveStable({ progress, live }: LeaveFacts): boolean {
 }
 
 /** The sources' content has failed preflight or a rollout, awaits preflight, or cannot be read. */
-function isLiveRefused({ progress, live, isHeldByPreflight }: LeaveFacts): boolean {
-  if (isHeldByPreflight || live === null) return true;
+function isLiveRefused({ progress, live, isBlockedByPreflight }: LeaveFacts): boolean {
+  if (isBlockedByPreflight || live === null) return true;
   if (progress === null) return false;
   // A restart has stable as its candidate, so its failure says nothing against the sources.
   const isRestart = progress.candidate === progress.stable;

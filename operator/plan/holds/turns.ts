@@ -45,9 +45,9 @@ type EditState =
 
 /** A policy that cannot begin must not take the turn, and a renewal needs none. */
 export function needsTurn(
-  edit: Readonly<Record<'isHeld' | 'isPaused' | 'isRenewal', boolean>>,
+  edit: Readonly<Record<'isBlocked' | 'isPaused' | 'isRenewal', boolean>>,
 ): boolean {
-  return !edit.isHeld && !edit.isPaused && !edit.isRenewal;
+  return !edit.isBlocked && !edit.isPaused && !edit.isRenewal;
 }
 
 /**

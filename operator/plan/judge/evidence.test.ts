@@ -194,7 +194,7 @@ test('one pod of a StatefulSet that crashes in the last bake fails it', async ()
 
 test('the hold of a release does not expire while its canary fails in an outage', async () => {
   const fake = await aRestartingCluster(4, 'good 1', 'Deployment', { waves, onFailure: 'Pause' });
-  const isMoving = () => fake.last?.heldTemplates?.map((it) => it.isMoving);
+  const isMoving = () => fake.last?.fencedTemplates?.map((it) => it.isMoving);
   fake.text = 'good 2';
   fake.release('v2');
   await fake.runs(20);

@@ -62,7 +62,7 @@ export function planRestarts(view: View, assignments: readonly Assignment[]): Re
   const { source, revoked } = view;
   const hasBegun = view.now >= replacementsBeginAt(view);
   // Without the Secret no successor could start, so each pod stays.
-  const isSecretDeleted = revoked && source.kind === 'held' && source.reason === 'SourceMissing';
+  const isSecretDeleted = revoked && source.kind === 'blocked' && source.reason === 'SourceMissing';
   // If pods reload their content, only a new template replaces them.
   const slots = hasBegun && view.replacesPods ? slotsLeft(view) : 0;
   return {

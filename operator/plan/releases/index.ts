@@ -28,8 +28,8 @@ export {
   type RenewalTraits,
   separatesRenewals,
 } from './choose-content.ts';
+export { findFencedTemplates, findUntriedTemplates } from './fenced-templates.ts';
 export { findReleases } from './find-releases.ts';
-export { findHeldTemplates, findUntriedTemplates } from './held-templates.ts';
 export { isFromRolloutRestart } from './needs-rollout.ts';
 export { hasLeftOldImages, markOldImagesGone, sayNoRollback } from './new-images.ts';
 export { hasNeverServed, isEmptyDeployment } from './nothing-to-protect.ts';

@@ -131,7 +131,7 @@ export function findGaps(situation: Situation, input: StatusInput): readonly Gap
   }
   // A policy finds its sidecars by the names of its sources. After a typo in a name, the pods only
   // seem to lack the sidecar, and a restart would not help.
-  const isSourceMissing = source.kind === 'held' && source.reason === 'SourceMissing';
+  const isSourceMissing = source.kind === 'blocked' && source.reason === 'SourceMissing';
   const lacksSidecar = ({ uid }: TargetPod) =>
     input.unguarded.has(uid) && isOlderThanPolicy(uid, input);
   const inDoubt = isSourceMissing ? pods.filter(lacksSidecar) : [];

@@ -398,7 +398,11 @@ test('pods that are older than a policy with a sidecar get the command that prot
 });
 
 test('while a source is missing, no restart is advised: its name may have a typo', () => {
-  const source = { kind: 'held', reason: 'SourceMissing', message: 'it does not exist' } as const;
+  const source = {
+    kind: 'blocked',
+    reason: 'SourceMissing',
+    message: 'it does not exist',
+  } as const;
   // With `mode: Pin`, a pod that awaits its sidecar counts as managed.
   const { protection } = judge(['unpinned', 'plain'], {
     situation: { source },

@@ -65,7 +65,7 @@ export function awaitReturn(view: View, stable: Revision): StepResult {
   // - The rollback is waiting without a deadline.
   // - No pod is left, because another policy has taken them before they were back on stable.
   const mayBeBlockedBySources = isWaiting ? deadline === null : pods.length === 0;
-  if (source.kind === 'held' && mayBeBlockedBySources)
+  if (source.kind === 'blocked' && mayBeBlockedBySources)
     return withReasons(state, [{ reason: source.reason, ...asText(source) }]);
   if (isWaiting) return withReasons(state, sayWaiting(view, stable, awaited), deadline);
   return { state: recordOutcome(view, stable, answers), wakeAt: view.now };

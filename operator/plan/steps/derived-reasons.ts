@@ -88,7 +88,9 @@ function hasJustAdopted({ rollout, stable, situation }: View): boolean {
 
 /** Another step, such as a person's action, has kept the reasons from before the hold. */
 function hidesHeldSource({ rollout, source, state }: View): boolean {
-  return rollout.kind === 'Idle' && source.kind === 'held' && phaseOf(state.reasons) === 'Healthy';
+  return (
+    rollout.kind === 'Idle' && source.kind === 'blocked' && phaseOf(state.reasons) === 'Healthy'
+  );
 }
 
 /** Says why the whole rollout has no waves, or else why some of its releases have none. */
@@ -137,7 +139,7 @@ function sayRefusedTemplates(view: View): readonly Reason[] {
 /** Hung pods may need their restart before anyone can fix the edit. This names the way to it. */
 function sayHeldRestart(view: View): readonly Reason[] {
   const { source, rollout } = view;
-  const hasFailedPreflight = source.kind === 'held' && source.reason === 'PreflightFailed';
+  const hasFailedPreflight = source.kind === 'blocked' && source.reason === 'PreflightFailed';
   const isEditRefused = isQuarantined(view, liveRevision(source) ?? '');
   const isHeld = hasFailedPreflight || (isEditRefused && findRefusedRelease(view) !== undefined);
   if (!isHeld || rollout.kind !== 'Idle') return [];
@@ -177,7 +179,7 @@ function findReleaseBlockingUndo(view: View): Release | undefined {
 /** The sources still have a failed edit, and no webhook pins new pods. They would read the edit. */
 function sayLiveRefusal(view: View): readonly Reason[] {
   const { source, isWebhookAway } = view;
-  const hasFailedPreflight = source.kind === 'held' && source.reason === 'PreflightFailed';
+  const hasFailedPreflight = source.kind === 'blocked' && source.reason === 'PreflightFailed';
   const hasFailedWave = source.kind === 'present' && isQuarantined(view, source.revision);
   return isWebhookAway && (hasFailedPreflight || hasFailedWave)
     ? [{ reason: 'RefusedEditLive' }]

@@ -38,7 +38,7 @@ export function observeEdits(situation: Situation, before: Progress): Plan {
   const refused = 'the policy only observes (mode)';
   const { source } = situation;
   // Without the right to read a source, no edit is recorded at all.
-  const lacksRight = source.kind === 'held' && source.reason === 'RightMissing';
+  const lacksRight = source.kind === 'blocked' && source.reason === 'RightMissing';
   const faults = lacksRight ? [{ reason: 'RightMissing', text: source.message } as const] : [];
   const pinned = situation.pods.flatMap(({ name, pin }) => (pin?.isLeftover ? name : []));
   const mode: Reason =

@@ -98,7 +98,7 @@ test('no further pod gets the candidate while the policy is paused or its source
     fc.property(situation, fc.boolean(), (given, isPaused) => {
       const held: Situation = isPaused
         ? { ...given, policy: { ...given.policy, paused: true } }
-        : { ...given, source: { kind: 'held', reason: 'SourceMissing', message: 'it is gone' } };
+        : { ...given, source: { kind: 'blocked', reason: 'SourceMissing', message: 'it is gone' } };
       const { progress } = plan(held);
       assert.deepEqual(newlyAsked(held), []);
       assert.ok(

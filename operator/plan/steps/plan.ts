@@ -36,7 +36,7 @@ import {
 import { cureProvedAt } from '../pods/index.ts';
 import {
   acceptPassedTemplates,
-  findHeldTemplates,
+  findFencedTemplates,
   findRepeat,
   findUntriedTemplates,
   isRenewal,
@@ -78,7 +78,7 @@ import { rollForward } from './wave.ts';
 
 const READ_AGAIN_MS: Millis = 5_000;
 /** Unusable sources are polled, because no watch reports a raised quota or a restored object. */
-const HELD_POLL_MS: Millis = 30_000;
+const BLOCKED_POLL_MS: Millis = 30_000;
 
 /**
  * Moves the rollout by one step, lets the drivers say which pods move, and derives the status.
@@ -136,7 +136,7 @@ export function plan(situation: Situation): Plan {
     measure: planMeasurement(view, assignments),
     baseline: planBaseline(view),
     gates,
-    heldTemplates: findHeldTemplates(view, progress),
+    fencedTemplates: findFencedTemplates(view, progress),
     untriedTemplates: findUntriedTemplates(view),
     isRenewalStopped:
       (isRenewal(view) || renewsCandidate(view)) && currentStop(view, CAUSES.Renewal) !== null,
@@ -237,5 +237,5 @@ function timersOfSteps(view: View, gates: Plan['gates']): readonly (Millis | nul
 /** The watch reports an edit only once. After a failed read, a timer has to start the next one. */
 function nextReadAt({ source, now }: View): Millis | null {
   if (source.kind === 'present') return null;
-  return now + (source.kind === 'held' ? HELD_POLL_MS : READ_AGAIN_MS);
+  return now + (source.kind === 'blocked' ? BLOCKED_POLL_MS : READ_AGAIN_MS);
 }

@@ -2,7 +2,7 @@
 
 import { findFleetRule, isUnproved, sayReasons } from '../../../lib/model/reasons.ts';
 import type { Revision, RevisionRequest } from '../../../lib/model/situation.ts';
-import { holdsOnlyTheEdit } from '../holds/index.ts';
+import { blocksOnlyTheEdit } from '../holds/index.ts';
 import {
   findFailure,
   hasExpiredCertificate,
@@ -18,7 +18,7 @@ import {
 export function whyRefused(view: View, request: RevisionRequest): string | null {
   const { source } = view;
   // A fault of the sources refuses any request, unless it concerns only the edit, like a preflight.
-  if (source.kind === 'held' && !holdsOnlyTheEdit(source)) return source.message;
+  if (source.kind === 'blocked' && !blocksOnlyTheEdit(source)) return source.message;
   return request.kind === 'retry' ? whyNoRetry(view, request) : whyNoUndo(view, request);
 }
 

@@ -77,7 +77,7 @@ for (const [reason, refused] of [
   test(`an undo is ${refused === null ? 'rolled out' : 'refused'} while the sources are held with ${reason}`, () => {
     const fake = aCluster(3);
     fake.reconcile();
-    fake.source = { kind: 'held', reason, message: 'it is held' };
+    fake.source = { kind: 'blocked', reason, message: 'it is held' };
     fake.requests = [GO_TO_R0];
     assert.deepEqual(fake.reconcile().answer, { reload: 'web-undo', refused });
     fake.requests = [];

@@ -115,7 +115,7 @@ export function setUp(
     webhookToken: 'token',
     backupLabelsOf: () => null,
     templatesOf: () => [],
-    slots: { offer() {}, limit() {}, hold() {} },
+    slots: { offer() {}, limit() {}, fence() {} },
     gates: {
       keep() {},
       async keepBaseline() {},

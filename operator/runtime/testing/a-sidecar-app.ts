@@ -95,7 +95,7 @@ export function createSidecarApp(
       shapeOf: () => readConfigShape({ spec }, {}),
       classOf() {},
       discovery: { stateOf: async () => 'config', versionOf: () => null },
-      slots: { offer() {}, limit() {}, hold() {}, expected: () => [] },
+      slots: { offer() {}, limit() {}, fence() {}, expected: () => [] },
       sources: { read: async () => ({ ...reading, revision: edit }) },
     },
     {

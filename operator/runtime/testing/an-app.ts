@@ -146,7 +146,7 @@ export function createApp({
       slots: {
         offer: (_: string, next: Offer) => (offer = next),
         limit() {},
-        hold() {},
+        fence() {},
         expected: () => [],
       },
       sources: {

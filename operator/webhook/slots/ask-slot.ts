@@ -2,7 +2,7 @@
  * The webhook asks the leader four questions.
  * - A slot question: which revision does a new pod start with? A slot is the permission to start on
  *   the candidate.
- * - A hold question: must a StatefulSet or DaemonSet keep a pod that it wants to delete?
+ * - A fence question: must a StatefulSet or DaemonSet keep a pod that it wants to delete?
  * - A defer question: how much longer may the pods of a new workload wait for its policy?
  * - Which policies or workloads is the leader failing to reconcile? Any answer also shows that
  *   there is a leader.
@@ -87,11 +87,11 @@ export const FREE_EDIT = 'freeEdit';
 const SlotReply = SlotAnswer.or(z.literal(FREE_EDIT));
 
 /** Asks whether the pod of that name must stay. */
-export type HoldQuestion = z.output<typeof HoldQuestion>;
-export const HoldQuestion = SlotQuestion.pick({ policy: true, isHurried: true }).extend({
+export type FenceQuestion = z.output<typeof FenceQuestion>;
+export const FenceQuestion = SlotQuestion.pick({ policy: true, isHurried: true }).extend({
   pod: z.string().max(253),
 });
-const HoldAnswer = z.boolean();
+const FenceAnswer = z.boolean();
 
 /** `workload` is a key such as `Deployment web`. The answer is in ms. */
 export type DeferQuestion = z.output<typeof DeferQuestion>;
@@ -123,7 +123,7 @@ export function isReportedFailing(
 
 /** The paths on the leader's slot port. */
 export const SLOT_PATH = '/slot';
-export const HOLD_PATH = '/hold';
+export const FENCE_PATH = '/hold';
 export const DEFER_PATH = '/defer';
 export const FAILING_PATH = '/failing';
 
@@ -156,7 +156,7 @@ export type AskSlot = (
 ) => Promise<SlotAnswer | typeof FREE_EDIT | 'away'>;
 export type AskDefer = (question: DeferQuestion) => Promise<number | 'away'>;
 export type AskFailing = () => Promise<ReadonlySet<string> | 'away'>;
-export type AskHold = (question: HoldQuestion) => Promise<boolean | 'away'>;
+export type AskFence = (question: FenceQuestion) => Promise<boolean | 'away'>;
 
 /**
  * The most questions in flight. A question about a new template keeps its connection until the
@@ -171,10 +171,10 @@ const MAX_CONNECTIONS = 64;
  */
 const SLOT_TIMEOUT_FACTOR = 3.5;
 /**
- * A hold question may wait 2.5 s for the leader's decision. The API server waits 4 s for such a
+ * A fence question may wait 2.5 s for the leader's decision. The API server waits 4 s for such a
  * review.
  */
-const HOLD_TIMEOUT_FACTOR = 3;
+const FENCE_TIMEOUT_FACTOR = 3;
 /** The pause between two tries while no replica leads. */
 const RETRY_MS = 100;
 /** If the leader has been unreachable for this long, pods no longer wait for a new one. */
@@ -195,7 +195,7 @@ type Pool = { readonly ca: string; readonly agent: Agent };
 
 /**
  * The webhook's HTTPS client for the leader. Only the leader counts slots, and knows which
- * workloads are held.
+ * workloads are fenced.
  */
 export function createLeaderClient(options: LeaderClientOptions) {
   const askLeader = connectToLeader(options);
@@ -207,7 +207,7 @@ export function createLeaderClient(options: LeaderClientOptions) {
     askFailing: () =>
       (failing ??= askApart(
         { path: FAILING_PATH, question: {}, schema: FailingAnswer },
-        { timeoutFactor: HOLD_TIMEOUT_FACTOR, mayWait: true },
+        { timeoutFactor: FENCE_TIMEOUT_FACTOR, mayWait: true },
       ).finally(() => (failing = null))),
     askSlot: (question: SlotQuestion, isForRollout = false) =>
       askLeader(
@@ -218,10 +218,10 @@ export function createLeaderClient(options: LeaderClientOptions) {
           maxMs: (question.waitMs ?? Infinity) + ANSWER_MS,
         },
       ),
-    askHold: (question: HoldQuestion) =>
+    askFence: (question: FenceQuestion) =>
       askLeader(
-        { path: HOLD_PATH, question, schema: HoldAnswer },
-        { timeoutFactor: HOLD_TIMEOUT_FACTOR, mayWait: true },
+        { path: FENCE_PATH, question, schema: FenceAnswer },
+        { timeoutFactor: FENCE_TIMEOUT_FACTOR, mayWait: true },
       ),
     askDefer: (question: DeferQuestion) =>
       askLeader(

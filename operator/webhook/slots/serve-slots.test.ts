@@ -89,7 +89,7 @@ test('a slot request needs both the right token and a trusted server certificate
 
 test('the webhook is told whether a controller must keep a pod', async () => {
   const { port, state } = await aReplica('r1');
-  state.slots?.hold(
+  state.slots?.fence(
     QUESTION.policy,
     new Map<string, Deletion>([
       ['web-a', 'allowed'],
@@ -99,8 +99,8 @@ test('the webhook is told whether a controller must keep a pod', async () => {
   const access = () => ({ ca: authority.cert, token: 'ours' });
   const mustKeep = (pod: string, timeoutMs = NO_TIMEOUT_MS) => {
     const origin = `https://127.0.0.1:${port}`;
-    const { askHold } = createLeaderClient({ origin, servername: NAME, access, timeoutMs });
-    return askHold({ policy: QUESTION.policy, pod, isHurried: true });
+    const { askFence } = createLeaderClient({ origin, servername: NAME, access, timeoutMs });
+    return askFence({ policy: QUESTION.policy, pod, isHurried: true });
   };
   assert.deepEqual([await mustKeep('web-a'), await mustKeep('web-b')], [false, true]);
   // A hold question that gets no answer is repeated until its timeout.
@@ -124,9 +124,9 @@ test('a leader whose reconciles fail refuses deletes for 30 s, and then names th
   const since = new Map([['web', 0]]);
   let now = 0;
   state.slots = createSlots({ now: () => now, failingSince: since, unfinishedSince: since });
-  state.slots.hold('web', new Map([['web-2', 'refused']]));
-  const { askHold, askSlot, askFailing } = aLeaderClient(port);
-  const keepsPod = () => askHold({ policy: 'web', pod: 'web-2', isHurried: true });
+  state.slots.fence('web', new Map([['web-2', 'refused']]));
+  const { askFence, askSlot, askFailing } = aLeaderClient(port);
+  const keepsPod = () => askFence({ policy: 'web', pod: 'web-2', isHurried: true });
   assert.equal(await keepsPod(), true);
   assert.equal(await askSlot({ ...QUESTION, template: 'web-next', isHurried: true }), 'away');
   assert.deepEqual(await askFailing(), new Set());
@@ -234,7 +234,7 @@ test("a connection's first question may wait longer than a handshake may take", 
   let asked = 0;
   const keeps: Slots['keeps'] = () => (asked++, decided.promise);
   state.slots = { ...createSlots({ now: () => 0 }), keeps };
-  const answer = aLeaderClient(port).askHold({ policy: 'web', pod: 'web-0' });
+  const answer = aLeaderClient(port).askFence({ policy: 'web', pod: 'web-0' });
   await until('the leader has the question', () => asked === 1);
   clock.turn(NO_TIMEOUT_MS);
   decided.resolve(true);

@@ -21,9 +21,9 @@ import {
   DEFER_PATH,
   DeferQuestion,
   FAILING_PATH,
+  FENCE_PATH,
+  FenceQuestion,
   FREE_EDIT,
-  HOLD_PATH,
-  HoldQuestion,
   SLOT_PATH,
   SlotQuestion,
   UNDECIDED_STATUSES,
@@ -78,7 +78,7 @@ const TIMEOUTS = {
 };
 
 const THROTTLED: HttpReply = { status: 429, body: 'too many requests from this namespace' };
-const PATHS = [SLOT_PATH, HOLD_PATH, DEFER_PATH, FAILING_PATH];
+const PATHS = [SLOT_PATH, FENCE_PATH, DEFER_PATH, FAILING_PATH];
 
 /** Serves the leader's side of the PATHS. Only the webhook may call them. */
 export async function serveSlots(options: SlotPortOptions) {
@@ -156,8 +156,8 @@ function createAnswerer({ slots, namespaceOf, deferMs, clock }: SlotPortOptions)
     if (request.url === FAILING_PATH)
       return { status: 200, body: JSON.stringify(leaderSlots.listFailing()) };
     if (request.url === DEFER_PATH) return answerDefer(json);
-    if (request.url === HOLD_PATH) {
-      const question = HoldQuestion.safeParse(json).data;
+    if (request.url === FENCE_PATH) {
+      const question = FenceQuestion.safeParse(json).data;
       if (question === undefined)
         return { status: 400, body: 'the body is not a valid hold question' };
       const { policy, pod } = question;
@@ -196,7 +196,7 @@ function createAnswerer({ slots, namespaceOf, deferMs, clock }: SlotPortOptions)
    * `decide` must answer at once.
    */
   async function withinLimits(
-    { policy, isHurried = false }: Omit<HoldQuestion, 'pod'>,
+    { policy, isHurried = false }: Omit<FenceQuestion, 'pod'>,
     decide: (isHurried: boolean) => Promise<unknown>,
   ): Promise<HttpReply> {
     const namespace = namespaceByPolicy.get(policy) ?? findNamespace(policy);

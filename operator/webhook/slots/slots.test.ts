@@ -171,7 +171,7 @@ test('the next offer clears the references of new pods, even if the policy lists
 test('a delete is refused while the reconcile is late, but not for ever', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const slots = createSlots({ now: () => Date.now() });
-  slots.hold('web', new Map());
+  slots.fence('web', new Map());
   let isKept: unknown;
   void slots.keeps('web', 'web-0').then((answer) => (isKept = answer));
   for (; isKept === undefined; await setImmediate()) t.mock.timers.tick(100);
@@ -183,12 +183,12 @@ test('a delete is refused while the reconcile is late, but not for ever', async 
 test('a waiting delete passes at once when it is allowed, although its pod is gone a moment later', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const slots = createSlots({ now: () => 0 });
-  slots.hold('web', new Map([['web-0', 'refused']]));
+  slots.fence('web', new Map([['web-0', 'refused']]));
   let isKept: unknown;
   void slots.keeps('web', 'web-0').then((answer) => (isKept = answer));
-  slots.hold('web', new Map([['web-0', 'allowed']]));
+  slots.fence('web', new Map([['web-0', 'allowed']]));
   await setImmediate();
-  slots.hold('web', new Map());
+  slots.fence('web', new Map());
   assert.equal(isKept, false);
 });
 

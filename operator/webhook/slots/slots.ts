@@ -1,15 +1,15 @@
 /**
  * What the leader remembers between reconciles, to answer the webhook's questions:
  * - Which revision does this new pod get? See grants.ts.
- * - Must this delete of a pod be refused? See held-deletes.ts.
+ * - Must this delete of a pod be refused? See fenced-deletes.ts.
  * - For which policies can the webhook not rely on the leader? This file answers that.
  */
 
 import { randomUUID } from 'node:crypto';
-import { OUTAGE_AFTER_MS } from '../../../lib/policy/stored-holds.ts';
+import { OUTAGE_AFTER_MS } from '../../../lib/policy/stored-fences.ts';
 import { failingKey } from './ask-slot.ts';
+import { createFencedDeletes } from './fenced-deletes.ts';
 import { createGrants } from './grants.ts';
-import { createHeldDeletes } from './held-deletes.ts';
 import { knowsPod, type SlotRequest } from './offer.ts';
 
 export type Slots = ReturnType<typeof createSlots>;
@@ -39,7 +39,7 @@ export function createSlots({
   const keysInOutage = (sinceByKey: ReadonlyMap<string, number>) =>
     [...sinceByKey].flatMap(([key, since]) => (isOutage(since) ? key : []));
   const grants = createGrants({ now, requestReconcile, newSlot });
-  const deletes = createHeldDeletes({ now, requestReconcile, unfinishedSince, isOutage });
+  const deletes = createFencedDeletes({ now, requestReconcile, unfinishedSince, isOutage });
   return {
     ...grants,
     ...deletes,

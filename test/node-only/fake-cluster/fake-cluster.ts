@@ -267,7 +267,7 @@ export class FakeCluster {
     if (needed.every((name) => this.copied.has(name))) return planned;
     return plan({
       ...situation,
-      source: { kind: 'held', reason: 'RevisionNotKept', message: REFUSAL },
+      source: { kind: 'blocked', reason: 'RevisionNotKept', message: REFUSAL },
     });
   }
 

@@ -61,7 +61,7 @@ export function play({ before, after, harm }: Edit, settings = '', pods = PODS):
   runFor(fake, 1, null);
 
   const held = compareWithStable([sourceOf(before)], [sourceOf(after)], spec.preflight);
-  if (held !== null) fake.source = { kind: 'held', reason: 'PreflightFailed', ...held };
+  if (held !== null) fake.source = { kind: 'blocked', reason: 'PreflightFailed', ...held };
   else if (before !== after) fake.source = { kind: 'present', revision: 'edit' };
   const had = runFor(fake, 24, harm);
   return {

@@ -73,7 +73,7 @@ const HOLDS: Readonly<Record<string, Change>> = {
 
 /** The message shows this hold first, and it does not keep an edit out by itself. */
 const loseCopies: Change = (fake) => {
-  fake.source = { kind: 'held', reason: 'RevisionNotKept', message: 'exceeded quota' };
+  fake.source = { kind: 'blocked', reason: 'RevisionNotKept', message: 'exceeded quota' };
 };
 
 for (const [name, hold] of Object.entries(HOLDS)) {

@@ -144,7 +144,7 @@ async function perform(
       return [`  ${(fake.now - began) / 1000}s: ${describePods(fake)}`];
     }
     case 'preflight':
-      fake.source = { kind: 'held', reason: 'PreflightFailed', message: 'a key is missing' };
+      fake.source = { kind: 'blocked', reason: 'PreflightFailed', message: 'a key is missing' };
       return;
     case 'urgent':
       assert.ok(fake.source.kind === 'present');

@@ -75,7 +75,7 @@ export function retell(script: string): string {
           name === 'unknown'
             ? { kind: name, message: rest }
             : {
-                kind: 'held',
+                kind: 'blocked',
                 reason: name === 'preflight' ? 'PreflightFailed' : 'SourceMissing',
                 message: rest,
               };

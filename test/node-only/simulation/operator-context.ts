@@ -137,7 +137,7 @@ export function contextOf(
           reading.kind === 'present'
             ? textOfBytes(reading.revision.sources[0]?.files[0]?.bytes)
             : null;
-        self().observed = { ...self().observed, text, isGone: reading.kind === 'held' };
+        self().observed = { ...self().observed, text, isGone: reading.kind === 'blocked' };
         context.promises.onSourceRead(self(), text);
         return reading;
       },

@@ -22,7 +22,7 @@ test('while a Secret is deleted, not even a pod that missed its pin and fails is
   fake.cluster.webhook = 'answers';
   fake.app.stuck.add(fake.pods.at(-1)?.uid ?? '');
   revokeStable(fake);
-  fake.source = { kind: 'held', reason: 'SourceMissing', message: 'Secret db does not exist' };
+  fake.source = { kind: 'blocked', reason: 'SourceMissing', message: 'Secret db does not exist' };
   await fake.runs(600);
   assert.equal(fake.controller.made, 4);
 });

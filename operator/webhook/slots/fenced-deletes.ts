@@ -1,7 +1,7 @@
 /**
  * Answers whether a StatefulSet or DaemonSet must keep a pod that it wants to delete.
  *
- * Each reconcile calls `hold` with its decisions, and the webhook calls `keeps` for each delete. A
+ * Each reconcile calls `fence` with its decisions, and the webhook calls `keeps` for each delete. A
  * controller backs off for minutes after refusals, so `keeps` asks for a fresh decision first.
  */
 
@@ -23,7 +23,7 @@ const DECISION_MS = 2_250;
 /** The limit for each policy, because reviews can be forged. */
 const MAX_REFUSED = 100;
 
-type HeldDeletesOptions = {
+type FencedDeletesOptions = {
   readonly now: () => number;
   readonly requestReconcile: (policyUid: string) => boolean;
   /** By policy uid: since when no reconcile has carried out its plan. */
@@ -32,7 +32,7 @@ type HeldDeletesOptions = {
   readonly isOutage: (since: number | null | undefined) => boolean;
 };
 
-export function createHeldDeletes(options: HeldDeletesOptions) {
+export function createFencedDeletes(options: FencedDeletesOptions) {
   const { now, requestReconcile, unfinishedSince, isOutage } = options;
   const stateByPolicy = new Map<string, PolicyDeletes>();
   const stateOf = (uid: string): PolicyDeletes => {
@@ -43,7 +43,7 @@ export function createHeldDeletes(options: HeldDeletesOptions) {
   const cannotDecide = (uid: string, { askedAt }: PolicyDeletes) =>
     isOutage(unfinishedSince.get(uid)) || isOutage(askedAt);
   return {
-    hold: (uid: string, decisions: ReadonlyMap<string, Deletion>): void => {
+    fence: (uid: string, decisions: ReadonlyMap<string, Deletion>): void => {
       const state = stateOf(uid);
       state.decisions = decisions;
       state.askedAt = null;

@@ -16,7 +16,7 @@ import { findExclusion, missingOptIn } from './installation/rights.ts';
 import type { ObserveContext } from './observe-context.ts';
 import { OVER_BUDGET } from './revisions/contents.ts';
 import type { StoredRevisions } from './revisions/observe-revisions.ts';
-import { heldBy } from './sources/edits.ts';
+import { blockedBy } from './sources/edits.ts';
 import type { Listed, LiveContent } from './sources/observe-sources.ts';
 
 /** What a reconcile has read, and the time after the last read. */
@@ -27,8 +27,8 @@ export type Readings = {
   readonly now: Millis;
 };
 
-/** Finds the first problem that holds a rollout. Preflight runs only if there is no other. */
-export function findHold(
+/** Finds the first problem that blocks the sources. Preflight runs only if there is no other. */
+export function findSourceFault(
   readings: Readings,
   pods: readonly Pod[],
   { conflict, classFault }: Record<'conflict' | 'classFault', string | null>,
@@ -36,35 +36,35 @@ export function findHold(
 ) {
   const { listed, live, stored } = readings;
   const { loaded, regroupedPolicy, reading } = stored;
-  const holdBeforePreflight =
-    heldBy('PolicyConflict', conflict) ??
-    heldBy('RightMissing', findExclusion(listed.policy, context.rights)) ??
-    live.holdBeforeRead ??
-    heldBy('RightMissing', missingOptIn(listed.policy, context.isLabelled, context.sees)) ??
-    heldBy('ClassUnusable', classFault) ??
-    heldBy('RevisionGone', loaded.gone) ??
-    heldBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
-  const edit = holdBeforePreflight === null ? findEditToCheck(readings) : null;
+  const faultBeforePreflight =
+    blockedBy('PolicyConflict', conflict) ??
+    blockedBy('RightMissing', findExclusion(listed.policy, context.rights)) ??
+    live.faultBeforeRead ??
+    blockedBy('RightMissing', missingOptIn(listed.policy, context.isLabelled, context.sees)) ??
+    blockedBy('ClassUnusable', classFault) ??
+    blockedBy('RevisionGone', loaded.gone) ??
+    blockedBy('RevisionsTooLarge', loaded.isOverBudget(reading) ? OVER_BUDGET : null);
+  const edit = faultBeforePreflight === null ? findEditToCheck(readings) : null;
   // Preflight has two parts. The comparison with stable comes first, and the other checks run only
   // if it finds no fault.
   const comparisonFault = findComparisonFault(edit, listed);
   if (edit === null || comparisonFault !== null) {
     // A call without an edit makes preflight drop the edit that it was checking.
     context.checks.verdictOn(regroupedPolicy, null, pods);
-    const held = holdBeforePreflight ?? holdByFault(comparisonFault, edit);
-    return { held, isHeldByPreflight: comparisonFault !== null };
+    const fault = faultBeforePreflight ?? blockByPreflight(comparisonFault, edit);
+    return { fault, isBlockedByPreflight: comparisonFault !== null };
   }
 
   const verdict = context.checks.verdictOn(regroupedPolicy, edit.content, pods, edit.guess);
-  const held =
+  const fault =
     verdict.kind === 'running'
-      ? heldBy('PreflightRunning', 'preflight is checking the edit before any pod gets it')
-      : holdByFault(verdict.kind === 'failed' ? verdict : null, edit);
-  return { held, isHeldByPreflight: held !== null };
+      ? blockedBy('PreflightRunning', 'preflight is checking the edit before any pod gets it')
+      : blockByPreflight(verdict.kind === 'failed' ? verdict : null, edit);
+  return { fault, isBlockedByPreflight: fault !== null };
 }
 
 /** A Secret that was written with a faulty ConfigMap waits, too, and may be a revocation. */
-function holdByFault(fault: Message | null, edit: ReturnType<typeof findEditToCheck>) {
+function blockByPreflight(fault: Message | null, edit: ReturnType<typeof findEditToCheck>) {
   if (fault === null || edit === null) return null;
   const { content, stable } = edit;
   const changed = content.sources.filter((it) => !containsContent(stable.sources, it));
@@ -74,9 +74,9 @@ function holdByFault(fault: Message | null, edit: ReturnType<typeof findEditToCh
     changed.length === 1 ||
     fault.message.includes(`Secret ${secret.name}`)
   )
-    return heldBy('PreflightFailed', fault);
+    return blockedBy('PreflightFailed', fault);
   const advice = `Secret ${secret.name} is held with it, until you fix or revert that edit`;
-  return heldBy('PreflightFailed', joinMessages([fault, advice]));
+  return blockedBy('PreflightFailed', joinMessages([fault, advice]));
 }
 
 /** Starts no check. Of the slow checks, it knows only the recent failures. */

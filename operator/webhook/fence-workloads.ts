@@ -7,8 +7,8 @@
  *   Ready pod if the operator's leader says so.
  *
  * Only the leader can advance a rollout. So while it is down, or fails to reconcile a policy,
- * the policy's stored holds decide, and only hold-without-leader.ts holds anything new. A review
- * never causes a write: end-bounds.ts removes the bounds whose hold has ended.
+ * the policy's stored fences decide, and only fence-without-leader.ts fences anything new. A review
+ * never causes a write: end-bounds.ts removes the bounds whose fence has ended.
  */
 
 import { z } from 'zod';
@@ -17,11 +17,11 @@ import { boundingPolicy, hasReason, identify, keepsLiveOut } from '../../lib/inj
 import { findTrueCondition, type Kube } from '../../lib/kube/client.ts';
 import type { Bound } from '../../lib/model/situation.ts';
 import {
-  findStoredHold,
+  fencesTemplate,
+  findFence,
   hasExpired,
-  holdsTemplate,
   mayBeRestored,
-} from '../../lib/policy/stored-holds.ts';
+} from '../../lib/policy/stored-fences.ts';
 import { parseJson } from '../../lib/text/json.ts';
 import { controllerUid, REFUSED_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import type { RawPod } from '../../lib/workloads/pods.ts';
@@ -39,8 +39,8 @@ import {
 } from '../../lib/workloads/templates.ts';
 import { ownsPodsDirectly, type WorkloadId } from '../../lib/workloads/workload-id.ts';
 import { buildResponse, patchOf, type ReviewReply } from './admission-review.ts';
+import { FENCE_ADVICE, findWaitingSet, isSettled, wouldBeFenced } from './fence-without-leader.ts';
 import type { IsFixed } from './fixed-edits.ts';
-import { findWaitingSet, HOLD_ADVICE, isSettled, wouldBeHeld } from './hold-without-leader.ts';
 import {
   blocksScaleUp,
   isAtZero,
@@ -49,10 +49,10 @@ import {
   readReplacingOwner,
   readSets,
 } from './read-owner.ts';
-import { type AskFailing, type AskHold, isReportedFailing } from './slots/ask-slot.ts';
+import { type AskFailing, type AskFence, isReportedFailing } from './slots/ask-slot.ts';
 
-type HoldingOptions = {
-  readonly askHold: AskHold;
+type FencingOptions = {
+  readonly askFence: AskFence;
   readonly askFailing: AskFailing;
   readonly isFixed: IsFixed;
   readonly policies: (namespace: string) => readonly ReloadPolicy[];
@@ -82,7 +82,7 @@ type OwnedSet = Template & { readonly owner: WorkloadId };
  * `answer` handles the body of an AdmissionReview. It rejects if it cannot decide, and the API
  * server then allows the write.
  */
-export function createHolding(options: HoldingOptions) {
+export function createFencing(options: FencingOptions) {
   const { refuseDelete, refuseShielded } = createDeleteGuard(options);
   const boundSet = createSetBounder(options);
   return { answer, answerShield };
@@ -116,7 +116,7 @@ export function createHolding(options: HoldingOptions) {
 }
 
 /** Keeps a StatefulSet or DaemonSet from deleting pods ahead of their wave. */
-function createDeleteGuard({ askHold, askFailing, isFixed, policies, kube, now }: HoldingOptions) {
+function createDeleteGuard({ askFence, askFailing, isFixed, policies, kube, now }: FencingOptions) {
   return { refuseDelete, refuseShielded };
 
   /**
@@ -124,7 +124,7 @@ function createDeleteGuard({ askHold, askFailing, isFixed, policies, kube, now }
    * template until its workload gets the next one: see act/shield-pods.ts.
    */
   async function refuseShielded(request: Request): Promise<string | null> {
-    const pod = findHoldablePod(request);
+    const pod = findFenceablePod(request);
     if (pod?.refusedGeneration === undefined) return null;
     if (pod.policy === null) return await refuseRestored(pod);
     const refusal = `the new pod template failed its rollout: see ${formatGetCommand(pod.policy)}`;
@@ -132,7 +132,7 @@ function createDeleteGuard({ askHold, askFailing, isFixed, policies, kube, now }
     if (workload === 'none') return null;
     if (workload === 'unknown') return refusal;
     const isUnchanged = String(workload.generation) === pod.refusedGeneration;
-    return isUnchanged || holdsTemplate(pod.hold, workload.template, now()) ? refusal : null;
+    return isUnchanged || fencesTemplate(pod.fence, workload.template, now()) ? refusal : null;
   }
 
   /** The controller would replace restored pods before their policy has a status again. */
@@ -145,8 +145,8 @@ function createDeleteGuard({ askHold, askFailing, isFixed, policies, kube, now }
       : 'this pod was restored with a failed template, and waits for its policy';
   }
 
-  /** Only a Ready pod of a StatefulSet or DaemonSet can be held. */
-  function findHoldablePod({ namespace, oldObject }: Request) {
+  /** Only a Ready pod of a StatefulSet or DaemonSet can be fenced. */
+  function findFenceablePod({ namespace, oldObject }: Request) {
     const { metadata, spec, status: podStatus } = oldObject as unknown as RawPod;
     // The API server may review one delete twice. The pod is terminating by the second time.
     if (metadata.deletionTimestamp !== undefined) return null;
@@ -164,43 +164,43 @@ function createDeleteGuard({ askHold, askFailing, isFixed, policies, kube, now }
       owner,
       ownerUid: controllerUid(metadata.ownerReferences),
       policy,
-      hold: policy === null ? undefined : findStoredHold(policy, owner.key),
+      fence: policy === null ? undefined : findFence(policy, owner.key),
       refusedGeneration,
     };
   }
 
   /** Returns why the pod's controller may not delete it, or null. */
   async function refuseDelete(request: Request, isHurried: boolean): Promise<string | null> {
-    const pod = findHoldablePod(request);
+    const pod = findFenceablePod(request);
     if (pod?.policy == null) return null;
-    const { policy, hold } = pod;
-    const hasStoredHold = hold !== undefined && !hasExpired(hold, now());
-    const mayHoldNext = keepsLiveOut(policy) && isSettled(policy, pod.template);
+    const { policy, fence } = pod;
+    const hasFence = fence !== undefined && !hasExpired(fence, now());
+    const mayFenceNext = keepsLiveOut(policy) && isSettled(policy, pod.template);
     // Each question may wait for a leader, and a review has no time for two in a row.
-    const [leaderHolds, failing] = await Promise.all([
-      hasExpired(hold, now()) ? 'away' : askAboutPod(policy, pod.name, isHurried),
-      mayHoldNext ? askFailing() : null,
+    const [leaderFences, failing] = await Promise.all([
+      hasExpired(fence, now()) ? 'away' : askAboutPod(policy, pod.name, isHurried),
+      mayFenceNext ? askFailing() : null,
     ]);
-    if (!(leaderHolds === 'away' ? hasStoredHold || mayHoldNext : leaderHolds)) return null;
+    if (!(leaderFences === 'away' ? hasFence || mayFenceNext : leaderFences)) return null;
     const workload = await readReplacingOwner(kube, pod);
     if (workload === 'none') return null;
     const refusal = `this pod waits for its wave: see ${formatGetCommand(policy)}`;
-    if (leaderHolds === true) return refusal;
-    if (workload === 'unknown' || workload.template === hold?.template)
-      return hasStoredHold ? refusal : null;
-    const isHeld = failing === 'away' && (await wouldBeHeld(policy, { workload }, isFixed));
-    return isHeld ? HOLD_ADVICE : null;
+    if (leaderFences === true) return refusal;
+    if (workload === 'unknown' || workload.template === fence?.template)
+      return hasFence ? refusal : null;
+    const isFenced = failing === 'away' && (await wouldBeFenced(policy, { workload }, isFixed));
+    return isFenced ? FENCE_ADVICE : null;
   }
 
-  /** Whether the leader holds the pod. `away`: no leader answers, or it cannot decide. */
+  /** Whether the leader fences the pod. `away`: no leader answers, or it cannot decide. */
   async function askAboutPod(policy: ReloadPolicy, pod: string, isHurried: boolean) {
     if (hasReason(policy, 'StateUnreadable')) return 'away';
-    return await askHold({ policy: policy.metadata.uid, pod, ...(isHurried && { isHurried }) });
+    return await askFence({ policy: policy.metadata.uid, pod, ...(isHurried && { isHurried }) });
   }
 }
 
 /** Keeps the ReplicaSets of a Deployment within their bounds. */
-function createSetBounder({ askFailing, isFixed, policies, kube, now }: HoldingOptions) {
+function createSetBounder({ askFailing, isFixed, policies, kube, now }: FencingOptions) {
   return boundSet;
 
   /** Returns the ReplicaSet with the label and the size that it may have. */
@@ -226,13 +226,13 @@ function createSetBounder({ askFailing, isFixed, policies, kube, now }: HoldingO
     const policy = boundingPolicy(set, policies(namespace), /* isLabelled */ true);
     if (policy === null) return withBound(null);
     // `number` is the Deployment's revision of this set. It rises when the Deployment gets a new
-    // template, or goes back to an old one. Revision 1 is not held: it replaces no earlier
+    // template, or goes back to an old one. Revision 1 is not fenced: it replaces no earlier
     // template.
     const isNewTemplate = set.number > (before?.number ?? 1);
     if (isNewTemplate) {
-      const isHeld = await holdsNewTemplate(policy, { ...set, owner }, before);
-      if (isHeld) return withBound(boundOfNewTemplate(set, before));
-      // After an undo, the floor at rest still has to keep the pods if the next template is held.
+      const isFenced = await fencesNewTemplate(policy, { ...set, owner }, before);
+      if (isFenced) return withBound(boundOfNewTemplate(set, before));
+      // After an undo, the floor at rest still has to keep the pods if the next template is fenced.
       return set.bound?.role === 'rest' ? raw : withBound(null);
     }
     if (set.bound === undefined) return raw;
@@ -241,8 +241,8 @@ function createSetBounder({ askFailing, isFixed, policies, kube, now }: HoldingO
     return withBound((await isEnforced(policy, { ...set, owner }, allowedSize)) ? set.bound : null);
   }
 
-  /** Without a leader, a return to a template that was not capped is never held. */
-  async function holdsNewTemplate(
+  /** Without a leader, a return to a template that was not capped is never fenced. */
+  async function fencesNewTemplate(
     policy: ReloadPolicy,
     set: OwnedSet,
     before: Template | null,
@@ -256,7 +256,7 @@ function createSetBounder({ askFailing, isFixed, policies, kube, now }: HoldingO
       owner: set.owner,
     });
     if (typeof workload === 'string') return false;
-    return await wouldBeHeld(policy, { workload, name: set.name }, isFixed);
+    return await wouldBeFenced(policy, { workload, name: set.name }, isFixed);
   }
 
   /** The controller would take old pods away for a set that may not grow. */
@@ -277,13 +277,13 @@ function createSetBounder({ askFailing, isFixed, policies, kube, now }: HoldingO
     { size = 0, desired = 0, bound, owner }: OwnedSet,
     allowedSize: number,
   ): Promise<boolean> {
-    const hold = findStoredHold(policy, owner.key);
-    if (hasExpired(hold, now())) return false;
+    const fence = findFence(policy, owner.key);
+    if (hasExpired(fence, now())) return false;
     if (bound?.role === 'rest')
       return (await isReconciled(policy, owner)) || (await hasWaitingSet(policy, owner));
     // If no other set has pods, the controller gives all replicas to this one.
     const isCappedBelowAll = allowedSize < desired && size >= desired;
-    const isMoving = hold?.expiresAt != null;
+    const isMoving = fence?.expiresAt != null;
     const mayEnd = isCappedBelowAll && (isMoving || allowedSize <= 0);
     if (!mayEnd || (await isReconciled(policy, owner))) return true;
     const deployment = await readOwner(kube, { namespace: policy.metadata.namespace, owner });

@@ -14,13 +14,13 @@ export function findUntriedTemplates({ releases }: Snapshot): readonly string[] 
 }
 
 /**
- * The templates that we hold back. If reconciles stop, Kubernetes finishes a moving rollout after a
+ * The templates that we fence. If reconciles stop, Kubernetes finishes a moving rollout after a
  * while. It must not finish one that has failed, or that is held.
  */
-export function findHeldTemplates(
+export function findFencedTemplates(
   { releases, rollout, answers }: View,
   progress: Progress,
-): NonNullable<Plan['heldTemplates']> {
+): NonNullable<Plan['fencedTemplates']> {
   const { reasons } = progress;
   // `PodsWait` also reports that our own deletes are refused. The controller's may be allowed.
   const phase = phaseOf(reasons.filter(({ reason }) => reason !== 'PodsWait'));

@@ -13,13 +13,13 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { aPolicy } from '../../lib/inject/testing/shapes.ts';
 import type { Kube } from '../../lib/kube/client.ts';
 import { withVerdict } from '../../lib/model/testing/records.ts';
-import { HOLD_LEASE_MS } from '../../lib/policy/stored-holds.ts';
+import { FENCE_LEASE_MS } from '../../lib/policy/stored-fences.ts';
 import { ON_STABLE_ANNOTATION, REFUSED_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import { BOUND_LABEL, SET_ANNOTATIONS } from '../../lib/workloads/replica-sets.ts';
 import { digestSpec, digestTemplate } from '../../lib/workloads/template-digests.ts';
 import { digestSpecList } from '../plan/state/index.ts';
 import { endBounds } from './end-bounds.ts';
-import { createHolding } from './hold-workloads.ts';
+import { createFencing } from './fence-workloads.ts';
 
 const POLICY = {
   ...aPolicy({ handle: { restart: {} } }),
@@ -118,7 +118,7 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
   };
   const log = { info: () => {}, warn: () => {} };
   const options = {
-    askHold: async () => (cluster.leader === 'failing' ? 'away' : cluster.leader),
+    askFence: async () => (cluster.leader === 'failing' ? 'away' : cluster.leader),
     askFailing: async () =>
       cluster.leader === 'away'
         ? cluster.leader
@@ -132,7 +132,7 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
     now: time.now,
     time,
   };
-  const holding = createHolding(options);
+  const fencing = createFencing(options);
   t.after(endBounds(options).stop);
   const wait = async (seconds: number) => {
     for (let left = seconds; left > 0; left -= 5) {
@@ -147,7 +147,7 @@ function aWebhook(t: TestContext, sets: readonly string[] = []) {
     entry: 'answer' | 'answerShield' = 'answer',
   ) => {
     const request = { uid: '1', namespace: 'shop', resource: { resource }, object, oldObject };
-    const { body } = await holding[entry](JSON.stringify({ request }));
+    const { body } = await fencing[entry](JSON.stringify({ request }));
     return JSON.parse(body).response;
   };
   return { cluster, review, wait };
@@ -273,7 +273,7 @@ function aStatefulPod(name: string, status = 'True') {
 for (const leader of ['away', 'failing', true] as const)
   test(`the hold of a moving rollout ends ten minutes after its last renewal (leader: ${leader})`, async (t) => {
     const { cluster, review, wait } = aWebhook(t, IN_WAVE);
-    Object.assign(cluster, { leader, policies: holdingV2(HOLD_LEASE_MS) });
+    Object.assign(cluster, { leader, policies: holdingV2(FENCE_LEASE_MS) });
     const mayDelete = async () => (await review('pods', null, aStatefulPod('web-0'))).allowed;
     await wait(595);
     assert.deepEqual([cluster.unbound, await mayDelete()], [[], false]);
@@ -307,7 +307,7 @@ for (const leader of ['away', 'failing'] as const) {
 }
 
 const ONLY_CANARY = ['1 0 stable.1', '2 1 candidate.1'];
-const MOVING = { policies: holdingV2(HOLD_LEASE_MS) };
+const MOVING = { policies: holdingV2(FENCE_LEASE_MS) };
 const PAUSED = holdingV2(0).map((it) => ({ ...it, spec: { ...it.spec, paused: true } }));
 
 for (const [sets, change, unbound, why] of [
@@ -347,21 +347,21 @@ for (const [sets, change, stored, why] of [
 const LIVE_ONLY_POD = { harm: 'OnlyPodStops' };
 const LIVE = { kind: 'ConfigMap', name: 'web', delivery: 'Live', reason: 'Annotated' };
 
-for (const [memory, releases, isHeld, why] of [
+for (const [memory, releases, isFenced, why] of [
   [LIVE_ONLY_POD, undefined, false, 'an only pod could start late, on a later edit that stays'],
   [LIVE_ONLY_POD, 'WithConfig', false, 'the default has the same effect if it is written out'],
   [LIVE_ONLY_POD, 'All', true, 'the policy asks for that'],
   [{ ...LIVE_ONLY_POD, holds: [{}] }, undefined, true, 'an earlier release is still held'],
   [{}, undefined, true, 'a change of env has waves if pods can be replaced'],
 ] as const)
-  test(`a template that reads its config live is ${isHeld ? '' : 'not '}held: ${why}`, async (t) => {
+  test(`a template that reads its config live is ${isFenced ? '' : 'not '}fenced: ${why}`, async (t) => {
     const { cluster, review } = aWebhook(t);
     const status = { ...POLICY.status, deliveries: [LIVE], memory };
     Object.assign(cluster, {
       policies: [{ ...POLICY, spec: { ...POLICY.spec, releases }, status }],
     });
     const { patch } = await review('replicasets', aSet('2 1'), null);
-    assert.equal(patch !== undefined, isHeld);
+    assert.equal(patch !== undefined, isFenced);
   });
 
 test('without a leader, the eviction of all pods does not release a refused template', async (t) => {
@@ -373,19 +373,19 @@ test('without a leader, the eviction of all pods does not release a refused temp
   assert.deepEqual([stored, cluster.unbound], [aSet('2 0 refused.0'), []]);
 });
 
-for (const [name, isHeld] of [
+for (const [name, isFenced] of [
   ['web', false],
   ['sibling', true],
 ] as const)
-  test(`while writes for ${name} are refused, web is ${isHeld ? 'still' : 'not'} held`, async (t) => {
+  test(`while writes for ${name} are refused, web is ${isFenced ? 'still' : 'not'} fenced`, async (t) => {
     const { cluster, review, wait } = aWebhook(t, ['1 4 rest.0']);
     const failing = `${POLICY.metadata.uid}/Deployment ${name}`;
-    const holds = isHeld ? [{ workload: 'Deployment sibling', template: 'a', expiresAt: 0 }] : [];
+    const holds = isFenced ? [{ workload: 'Deployment sibling', template: 'a', expiresAt: 0 }] : [];
     const policies = [{ ...POLICY, status: { ...POLICY.status, memory: { holds } } }];
     Object.assign(cluster, { leader: 'failing', failing, policies });
     await wait(5);
     const { patch } = await review('replicasets', aSet('2 1'), null);
-    assert.deepEqual([cluster.unbound.length === 0, patch !== undefined], [isHeld, isHeld]);
+    assert.deepEqual([cluster.unbound.length === 0, patch !== undefined], [isFenced, isFenced]);
   });
 
 for (const [leader, pod, isAllowed, why] of [
@@ -493,7 +493,7 @@ function keepingOut(verdict: 'held' | 'refused', progress: object = {}, source =
 const V2_WAS_STABLE = { earlier: [{ specs: digestSpecList([digestSpec(aTemplate('v2').spec)]) }] };
 const ALLOWED = { metadata: { annotations: { [ON_STABLE_ANNOTATION]: 'web-2' } } };
 
-for (const [change, isHeld, why] of [
+for (const [change, isFenced, why] of [
   [{}, true, 'it reads a refused edit'],
   [keepingOut('held'), true, 'it reads a held edit'],
   [{ isFixed: true }, false, 'the edit is fixed'],
@@ -502,13 +502,13 @@ for (const [change, isHeld, why] of [
   [ALLOWED, false, 'a person has allowed it on stable'],
   [{ leader: 'failing' }, false, 'the leader is back, and fails'],
 ] as const)
-  test(`after the leader has gone, a new template is ${isHeld ? '' : 'not '}held if ${why}`, async (t) => {
+  test(`after the leader has gone, a new template is ${isFenced ? '' : 'not '}fenced if ${why}`, async (t) => {
     const { cluster, review } = aWebhook(t);
     Object.assign(cluster, { leader: 'away' }, keepingOut('refused'), change);
     const { patch } = await review('replicasets', aSet('2 1'), null);
     const { allowed, status } = await review('pods', null, aStatefulPod('web-0'));
-    assert.deepEqual([patch !== undefined, !allowed], [isHeld, isHeld]);
-    if (isHeld) assert.match(status.message, /kubectl reload off/);
+    assert.deepEqual([patch !== undefined, !allowed], [isFenced, isFenced]);
+    if (isFenced) assert.match(status.message, /kubectl reload off/);
   });
 
 for (const [change, before, why] of [

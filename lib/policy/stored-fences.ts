@@ -1,5 +1,5 @@
 /**
- * Each reconcile stores which pod templates the policy holds back. The webhook goes by that list
+ * Each reconcile stores which pod templates the policy fences. The webhook goes by that list
  * while the leader is down or failing. See docs/design/decisions/0025-a-hold-is-a-lease.md.
  */
 
@@ -7,32 +7,28 @@ import type { Memory } from '../../crds/memory.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Millis } from '../model/situation.ts';
 
-export type StoredHold = NonNullable<Memory['holds']>[number];
+export type Fence = NonNullable<Memory['holds']>[number];
 
-/** The hold of a moving rollout ends this long after a reconcile has renewed it. */
-export const HOLD_LEASE_MS: Millis = 600_000;
+/** The fence of a moving rollout ends this long after a reconcile has renewed it. */
+export const FENCE_LEASE_MS: Millis = 600_000;
 
 /** A leader change or a failed reconcile is normal. After this time, it counts as an outage. */
 export const OUTAGE_AFTER_MS: Millis = 30_000;
 
 /** `workload` is a key such as `Deployment web`. */
-export function findStoredHold(policy: ReloadPolicy, workload: string): StoredHold | undefined {
-  const hold = policy.status?.memory?.holds?.find((it) => it.workload === workload);
+export function findFence(policy: ReloadPolicy, workload: string): Fence | undefined {
+  const fence = policy.status?.memory?.holds?.find((it) => it.workload === workload);
   // A person can pause the policy while no reconcile is able to record that.
-  return hold && policy.spec.paused ? { ...hold, expiresAt: null } : hold;
+  return fence && policy.spec.paused ? { ...fence, expiresAt: null } : fence;
 }
 
-export function hasExpired(hold: StoredHold | undefined, now: Millis): boolean {
-  return now >= (hold?.expiresAt ?? Infinity);
+export function hasExpired(fence: Fence | undefined, now: Millis): boolean {
+  return now >= (fence?.expiresAt ?? Infinity);
 }
 
 /** `template` is the digest of the workload's present pod template. */
-export function holdsTemplate(
-  hold: StoredHold | undefined,
-  template: string,
-  now: Millis,
-): boolean {
-  return hold?.template === template && !hasExpired(hold, now);
+export function fencesTemplate(fence: Fence | undefined, template: string, now: Millis): boolean {
+  return fence?.template === template && !hasExpired(fence, now);
 }
 
 /** A restored workload's policy has a status within this time. */

@@ -1,5 +1,5 @@
 /**
- * Decides which new pod templates stay unfinished while there is no leader. A leader would hold a
+ * Decides which new pod templates stay unfinished while there is no leader. A leader would fence a
  * template that reads a refused or held edit. Its pods could only start on the old config, and a
  * pipeline would succeed although its edit has reached no pod.
  */
@@ -21,22 +21,22 @@ type NewTemplate = { readonly workload: PresentOwner; readonly name?: string | u
 /** What the reads of the workload leave of a review. end-bounds.ts repeats a read that is late. */
 const FIX_TIMEOUT_MS = 250;
 
-export const HOLD_ADVICE =
+export const FENCE_ADVICE =
   'the config has a refused or held edit, and the operator is down: see kubectl reload off';
 
-export async function wouldBeHeld(
+export async function wouldBeFenced(
   policy: ReloadPolicy,
   { workload, name }: NewTemplate,
   isFixed: IsFixed,
 ): Promise<boolean> {
   const { metadata = {}, spec } = workload.podTemplate;
   if (spec === undefined || !keepsLiveOut(policy, metadata.annotations)) return false;
-  const isHeld =
+  const isFenced =
     canWait(workload) &&
     readsKeptOutEdit(policy, referencesIn(spec)) &&
     !returnsToEarlierSpec(policy, digestSpec(spec)) &&
     !isAllowedOnStable(policy, { workload, name });
-  return isHeld && !(await isFixed(policy, { metadata, spec }, FIX_TIMEOUT_MS));
+  return isFenced && !(await isFixed(policy, { metadata, spec }, FIX_TIMEOUT_MS));
 }
 
 /** The name of a Deployment's present ReplicaSet, if that is capped and has no pods. */
