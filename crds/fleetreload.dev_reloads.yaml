@@ -339,6 +339,37 @@ spec:
                         description: What the gates measured during the bake, or why they could not evaluate it.
                         type: string
                         maxLength: 180
+                      clauses:
+                        description: The parts of the text, for explanations. They can change in any version.
+                        type: array
+                        maxItems: 32
+                        items:
+                          type: object
+                          required:
+                            - kind
+                          properties:
+                            kind:
+                              description: "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back."
+                              type: string
+                              enum:
+                                - Plain
+                                - Person
+                                - Gate
+                                - Unjudged
+                                - Rejection
+                                - Exit
+                                - Log
+                                - Back
+                            gate:
+                              description: The gate that the clause is about.
+                              type: string
+                              maxLength: 63
+                            semicolons:
+                              description: The number of semicolons inside the clause.
+                              type: integer
+                              format: int64
+                              minimum: 1
+                        x-kubernetes-list-type: atomic
                       finding:
                         description: The most serious difference from stable with which the wave passed.
                         type: string

@@ -18,11 +18,10 @@ const Clause = z.object({
   semicolons: z.int().min(1).optional().describe('The number of semicolons inside the clause.'),
 });
 
-/** See lib/model/clauses.ts. */
-export const Clauses = z
-  .array(Clause)
-  .max(32)
-  .readonly()
+type ClauseList = readonly z.output<typeof Clause>[];
+
+/** See lib/model/clauses.ts. A CRD cannot express zod's `readonly()`. */
+export const Clauses = (z.array(Clause).max(32) as z.ZodType<ClauseList, ClauseList>)
   .optional()
   .describe('The parts of the text, for explanations. They can change in any version.');
 

@@ -198,11 +198,11 @@ test('the kinds of the clauses shape an explanation, whatever their words are', 
     const { what, why, details } = explain({ metadata, status }, { appLine });
     return [why ?? what, ...details];
   };
-  const refusal = ['one; back on r1', clause('Back', 'two'), clause('Log', 'three')];
-  assert.deepEqual(explainAs('PodRefused', refusal), ['one; back on r1', 'Three.']);
+  const refusal = ['one more; back on r1', clause('Back', 'two'), clause('Log', 'three')];
+  assert.deepEqual(explainAs('PodRefused', refusal), ['one more; back on r1', 'Three.']);
   assert.deepEqual(explainAs('PodRefused', refusal, 'x'), [
     'the app logged: x',
-    'One; back on r1.',
+    'One more; back on r1.',
   ]);
   const gates = [clause('Gate', 'one more; two', 'a'), clause('Unjudged', 'three', 'b')];
   assert.deepEqual(explainAs('GateFailed', gates, 'x'), ['one more. Two', 'Three.']);

@@ -13,7 +13,6 @@ import {
   hasCommand,
   joinClauses,
   readClauses,
-  splitClauses,
   splitSentences,
   toSentence,
   withPeriod,

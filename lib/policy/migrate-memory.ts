@@ -15,6 +15,7 @@ import {
   writeClauses,
 } from '../model/clauses.ts';
 import { judgeLive } from '../model/live-verdict.ts';
+import { isByPerson, traitsOf } from '../model/reasons.ts';
 import { joinRecords, type PartialRecord, type SourceRecord } from '../model/source-table.ts';
 import { findSource } from '../sources/content.ts';
 import { isMap } from '../text/json.ts';
@@ -117,7 +118,10 @@ function migrateProgress(stored: Record<string, unknown>, status: ReloadPolicySt
 
 function withClauses(status: ReloadPolicyStatus): ReloadPolicyStatus {
   const add = <It extends object>(it: It, code: string, text: unknown): It => {
-    const { clauses } = readOldMessage(code, typeof text === 'string' ? text : '');
+    const isFailure = traitsOf({ reason: code })?.kind === 'failure' && !isByPerson(code);
+    const needsClauses =
+      isFailure || [...OLD_QUOTES_APP, 'Succeeded', 'GateUnknown'].includes(code);
+    const { clauses } = readOldMessage(code, needsClauses && typeof text === 'string' ? text : '');
     return clauses ? { clauses, ...it } : it;
   };
   const addToReason = <It extends { reason: string; text?: unknown }>(it: It) =>
@@ -148,18 +152,19 @@ const OLD_KINDS: readonly (readonly [Clause['kind'], RegExp])[] = [
   ['Exit', /exit code \d|exited with code \d/],
   ['Person', /^\S+ skipped /],
 ];
+const OLD_QUOTES_APP = ['PodRefused', 'PodsNotBack', 'PreflightFailed'];
 const OLD_CLAUSE_AFTER_QUOTE =
   /; (?=back on |the files are those |going back to |told the app |then the app |container \S+ exited |kubectl |and \d+ more$|\S+ (?:refused \w+:|still serves|did not answer|keeps the) |its output is not|(?:ConfigMap|Secret) \S+[,: ])/;
 
 /** Also for a sidecar of those versions, and for a Reload that has no explanation. */
 export function readOldMessage(code: string, message: string): Message {
-  const quotesApp = ['PodRefused', 'PodsNotBack', 'PreflightFailed'].includes(code);
+  const quotesApp = OLD_QUOTES_APP.includes(code);
   const all: ClauseText[] = [];
   for (const text of quotesApp ? message.split(OLD_CLAUSE_AFTER_QUOTE) : splitClauses(message)) {
     const kind = OLD_KINDS.find(([, pattern]) => pattern.test(text))?.[0] ?? 'Plain';
     const gate = /^(?:in wave \d+, )?gate (\S{1,63}): /.exec(text)?.[1];
     const last = all.at(-1);
-    // A gate's figures had semicolons, and so had the words of a person.
+    // A gate's figures have semicolons.
     const continues = kind === 'Plain' && last !== undefined && !quotesApp;
     if (continues) all[all.length - 1] = { ...last, text: `${last.text}; ${text}` };
     else all.push({ kind, gate, text });

@@ -1,7 +1,7 @@
 /** Reads the reasons of a status as statements, for explain.ts. */
 
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
-import { type ClauseText, readClauses, splitClauses, splitSentences } from '../model/clauses.ts';
+import { type ClauseText, readClauses, splitSentences } from '../model/clauses.ts';
 import { FINDINGS } from '../model/public-status.ts';
 import {
   isByPerson,

@@ -11,7 +11,7 @@ import type { OutputUnit } from '@cfworker/json-schema';
 import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import type { ReloadPolicySpec } from '../../crds/reload-policy.ts';
 import { type Message } from '../model/clauses.ts';
-import { listMessages, sentence } from '../model/words.ts';
+import { listMessages } from '../model/words.ts';
 import type { SourceContent } from '../sources/content.ts';
 import { isObject } from '../text/json.ts';
 import { escaped, firstLine } from '../text/one-line.ts';

@@ -10,7 +10,6 @@ import {
   type Ack,
   type Assign,
   type Hello,
-  type Obstacle,
   OPEN_REQUEST_MS,
   type Proof,
   pickRefusal,

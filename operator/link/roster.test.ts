@@ -128,6 +128,17 @@ test('a refusal is reported with the message from the app', () => {
   assert.equal(logged.at(-1)?.message, 'pod refused');
 });
 
+test("a refusal keeps its clauses, and an older sidecar's refusal gets them", () => {
+  const clauses = [{ kind: 'Plain', semicolons: 1 }, { kind: 'Back' }] as const;
+  for (const said of [{ message: 'a; b; c', clauses }, { message: 'a; b; back on r0' }]) {
+    const { roster, connect } = aRoster();
+    const stream = connect('1');
+    roster.assign('1', r1, noBytes);
+    stream.ack(r1, { kind: 'refused', ...said, agoMs: 0 });
+    assert.deepEqual(roster.report('1')?.refused?.clauses, clauses);
+  }
+});
+
 test('the roster does not log digests', () => {
   const { roster, connect, logged } = aRoster();
   const stream = connect('1', {

@@ -61,7 +61,7 @@ function findSmallPods({ files }: RevisionContent, policy: ReloadPolicy, pods: r
   return pods.filter((pod) => sizeOf(pod) < neededMib && pod.lostAt === undefined);
 }
 
-/** Returns the pods that we replace to make room for the edit, and the fault until all have room. */
+/** The pods that we replace to make room for the edit, and the fault until all have room. */
 export function makeRoom(
   edit: RevisionContent | null,
   policy: ReloadPolicy,

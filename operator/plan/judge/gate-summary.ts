@@ -3,7 +3,6 @@
 import { cutMessage, joinMessages, type Message } from '../../../lib/model/clauses.ts';
 import { type FindingCode, rankByFinding } from '../../../lib/model/findings.ts';
 import { sayVerdict } from '../../../lib/model/words.ts';
-import { cut } from '../../../lib/text/cut.ts';
 import { bakingSince, LISTED_MESSAGE_MAX, type View } from '../state/index.ts';
 import { openBakeMs } from '../waves/index.ts';
 import { judgeGates } from './measured-gates.ts';

@@ -19,7 +19,6 @@ import {
   listMessages,
   sayShortBakes,
   sayVerdict,
-  sentence,
 } from '../../../lib/model/words.ts';
 import { reloadsInPlace } from '../pods/index.ts';
 import { type ActiveView, bakingSince, isPromoted } from '../state/index.ts';

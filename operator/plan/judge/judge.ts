@@ -5,7 +5,7 @@
 
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Failure, GateVerdict, Reason, TargetPod } from '../../../lib/model/situation.ts';
-import { earliest, listMessages, sayVerdict, sentence } from '../../../lib/model/words.ts';
+import { earliest, listMessages, sayVerdict } from '../../../lib/model/words.ts';
 import { cut } from '../../../lib/text/cut.ts';
 import { findObstacles, sayLostPods } from '../move/index.ts';
 import {

@@ -14,7 +14,7 @@ import type {
   Revision,
   Target,
 } from '../../../lib/model/situation.ts';
-import { cut, shortenDigests } from '../../../lib/text/cut.ts';
+import { shortenDigests } from '../../../lib/text/cut.ts';
 import { causeOf } from './causes.ts';
 import type { State } from './rollout.ts';
 import type { Facts, Snapshot } from './snapshot.ts';

@@ -5,7 +5,7 @@
 
 import { asText, joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { earliest, listMessages, sentence } from '../../../lib/model/words.ts';
+import { earliest, listMessages } from '../../../lib/model/words.ts';
 import { findRollbackBlockers, returnsAtOnce, whyReplacementsWait } from '../move/index.ts';
 import {
   countedRevision,

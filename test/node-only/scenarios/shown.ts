@@ -15,7 +15,7 @@ export function measureLine({ measure }: Pick<Plan, 'measure'>): string {
 }
 
 export function gateLines({ gates }: Pick<Plan, 'gates'>): readonly string[] {
-  return gates.map((verdict) => `  ${verdict.kind}: ${sayVerdict(verdict)}`);
+  return gates.map((verdict) => `  ${verdict.kind}: ${sayVerdict(verdict, 'Gate').message}`);
 }
 
 /** One line for each opened wave. Times are relative to the start of the rollout. */
