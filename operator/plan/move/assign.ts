@@ -1,10 +1,10 @@
 /**
  * Decides which revision each pod should run now. A pod without an assignment stays as it is.
- * 1. `admitPods` chooses the pods that get the candidate. A pod is "reached" if the open wave
- *    includes it, and "admitted" if the budget (`maxUnavailable`) also lets it change. For example,
- *    a wave of 10 pods with a budget of 2 admits two more whenever two have finished.
- * 2. The other pods get stable. In a rollback no pod is admitted, and `chooseReturning` says which
- *    pods go back now.
+ * 1. `admitPods` shares the budget (`maxUnavailable`) among the pods that the open wave has
+ *    reached. For example, a wave of 10 pods with a budget of 2 admits two more whenever two have
+ *    finished. In a rollback no pod is admitted, and `chooseReturning` says which pods go back now.
+ * 2. `classifyPod` names the one case that each pod is in. It changes nothing.
+ * 3. `MOVES` says what a pod in that case gets.
  *
  * A pod is on a "superseded" revision if it has neither stable nor the candidate, for example
  * because a newer edit interrupted its rollout.
@@ -46,10 +46,42 @@ import {
 } from './reload-budget.ts';
 import { isOldCanary, podsThatSkipStable } from './skip-stable.ts';
 
+/** A move with `needsBudget` happens only if the wave has left some budget. */
+type Move = { readonly to: 'trial' | 'candidate' | 'stable'; readonly needsBudget?: true };
+
+/** The cases of a pod. Null means that it gets no assignment. */
+const MOVES = {
+  /** The pod takes no part, is lost, or has not reported what it runs. */
+  LeftAlone: null,
+  /** The pod is down, and tries an earlier revision: see steps/first-start.ts. */
+  OnTrial: { to: 'trial' },
+  /** In some workloads, new pods start on the candidate whatever the wave: see next-start.ts. */
+  BootsOnCandidate: { to: 'candidate' },
+  Admitted: { to: 'candidate' },
+  /** The pod is waiting on a superseded revision for budget, or stable may break it. */
+  SkipsStable: null,
+  /** The pod is booting, or has stable or its assignment already. */
+  NeedsNoReload: { to: 'stable' },
+  /** In a restart the candidate is stable, so the pod waits for its wave. */
+  AwaitsRestart: null,
+  Returns: { to: 'stable' },
+  /** The pod has to go back, but other pods go first. */
+  AwaitsReturn: null,
+  /** The rollout is taking all pods off stable, so there is no point in moving a pod to it. */
+  AwaitsUndo: null,
+  HasNoFiles: { to: 'stable' },
+  CatchesUp: { to: 'stable', needsBudget: true },
+  /** The pod would catch up, but must not take budget while it cannot answer. */
+  Disconnected: null,
+} as const satisfies Record<string, Move | null>;
+type PodCase = keyof typeof MOVES;
+
 type Admission = {
   readonly admitted: ReadonlyMap<Uid, Attempt>;
   /** Pods that stay on a superseded revision: there is no budget yet, or stable may break them. */
   readonly staying: ReadonlySet<Uid>;
+  /** The other pods of the wave. */
+  readonly turnedAway: readonly TargetPod[];
   /** Pods that go back to stable now. */
   readonly returning: ReadonlySet<TargetPod>;
   /** What is left for pods that catch up with stable. */
@@ -58,17 +90,52 @@ type Admission = {
 
 export function assignRevisions(view: View): readonly Assignment[] {
   const { candidate, stable } = view;
-  const reached = view.reached.filter((pod) => mayBeAssigned(view, pod, candidate));
   const inWave = new Set(view.reached);
   const pods = view.pods.filter((pod) =>
     mayBeAssigned(view, pod, inWave.has(pod) ? candidate : (triedRevision(view, pod) ?? stable)),
   );
-  const admission = admitPods(view, reached);
+  const admission = admitPods(view);
+  const assignments: Assignment[] = [];
   // The pods take budget in turn, so their order must be the same in each reconcile.
-  return pods.toSorted(byName).flatMap((pod) => {
-    const assignment = assignPod(view, pod, admission);
-    return assignment === null ? [] : markGoingBack(view, pod, assignment);
-  });
+  for (const pod of pods.toSorted(byName)) {
+    const podCase = classifyPod(view, pod, admission);
+    const move: Move | null = MOVES[podCase];
+    if (move === null) continue;
+    const revision = move.to === 'trial' ? triedRevision(view, pod) : view[move.to];
+    if (revision === null) continue;
+    if (move.needsBudget && !admission.budget.take(pod)) continue;
+    const admitted = podCase === 'Admitted' ? admission.admitted.get(pod.uid) : undefined;
+    const attempt = admitted ?? nextAttempt(view, pod, revision);
+    const assignment = { uid: pod.uid, pod: pod.name, revision, attempt };
+    assignments.push(markGoingBack(view, pod, assignment));
+  }
+  return assignments;
+}
+
+/** The first case that fits. */
+function classifyPod(view: View, pod: TargetPod, admission: Admission): PodCase {
+  const { uid, managed, link, role, phase } = pod;
+  if (!managed || role === 'ignored' || pod.isLost) return 'LeftAlone';
+  if (link.kind === 'unreported') return 'LeftAlone';
+  if (triedRevision(view, pod) !== null) return 'OnTrial';
+  if (view.candidate !== null && phase === 'booting' && doAllStartOnCandidate(view))
+    return 'BootsOnCandidate';
+  return admission.admitted.has(uid) ? 'Admitted' : classifyForStable(view, pod, admission);
+}
+
+/** The cases of a pod that belongs on stable. */
+function classifyForStable(view: View, pod: TargetPod, admission: Admission): PodCase {
+  const { stable } = view;
+  const { uid, link, phase, running } = pod;
+  if (stable === null || admission.staying.has(uid)) return 'SkipsStable';
+  const needsReload = phase === 'running' && needsSending(pod, createAssignment(view, pod, stable));
+  if (!needsReload) return 'NeedsNoReload';
+  if (currentRestart(view.rollout)?.isBehind(pod, stable)) return 'AwaitsRestart';
+  if (hasToGoBack(view, pod))
+    return returnsAtOnce(view, pod) || admission.returning.has(pod) ? 'Returns' : 'AwaitsReturn';
+  if (isStableBeingUndone(view)) return 'AwaitsUndo';
+  if (!running?.revision) return 'HasNoFiles';
+  return link.kind === 'connected' ? 'CatchesUp' : 'Disconnected';
 }
 
 /** A pod goes back in a rollback, in a trial, and in a rollout to a recent stable target. */
@@ -88,61 +155,33 @@ function mayBeAssigned(view: View, pod: TargetPod, wanted: Revision | null): boo
   return wanted !== null && !needsSending(pod, createAssignment(view, pod, wanted));
 }
 
-function assignPod(view: View, pod: TargetPod, admission: Admission): Assignment | null {
-  const { candidate, stable } = view;
-  const { uid, name, managed, link, role } = pod;
-  if (!managed || role === 'ignored' || pod.isLost) return null;
-  // We do not know yet what the pod runs.
-  if (link.kind === 'unreported') return null;
-
-  // The pod is down, so it needs no budget: see steps/first-start.ts.
-  const tried = triedRevision(view, pod);
-  if (tried !== null) return createAssignment(view, pod, tried);
-
-  // In some workloads, each new pod starts on the candidate whatever the wave: see next-start.ts.
-  if (candidate !== null && pod.phase === 'booting' && doAllStartOnCandidate(view))
-    return createAssignment(view, pod, candidate);
-
-  const attempt = admission.admitted.get(uid);
-  if (candidate !== null && attempt !== undefined)
-    return { uid, pod: name, revision: candidate, attempt };
-
-  if (stable === null || admission.staying.has(uid)) return null;
-  const toStable = createAssignment(view, pod, stable);
-  // A pod that is booting, or has stable or its assignment already, needs no budget.
-  const needsReload = pod.phase === 'running' && needsSending(pod, toStable);
-  return !needsReload || reloadsStableNow(view, pod, admission) ? toStable : null;
-}
-
-/** Whether a pod outside the wave gets stable in this reconcile. That may take from the budget. */
-function reloadsStableNow(view: View, pod: TargetPod, { returning, budget }: Admission): boolean {
-  const { link, running } = pod;
-  // In a restart the candidate is stable, so the pod waits for its wave.
-  if (currentRestart(view.rollout)?.isBehind(pod, view.stable)) return false;
-  if (hasToGoBack(view, pod)) return returnsAtOnce(view, pod) || returning.has(pod);
-  if (isStableBeingUndone(view)) return false;
-
-  const hasNoFiles = !running?.revision;
-  if (hasNoFiles) return true;
-
-  // The pod is only catching up, so it can wait for budget.
-  return link.kind === 'connected' && budget.take(pod);
-}
-
 /** An old canary has the candidate in an old template. A pod of the new template needs its slot. */
 function hasToGoBack(view: View, pod: TargetPod): boolean {
   return isSentBack(pod, view) || (isOldCanary(pod, view) && !isStableBeingUndone(view));
 }
 
-/** The rollout is taking all pods off stable, so there is no point in moving a pod to it. */
 function isStableBeingUndone({ candidate, rollout }: View): boolean {
   return candidate !== null && rollout.noWaves === 'GoingBack';
 }
 
-/** Each reached pod, in order, is admitted, waits on a superseded revision, or is turned away. */
-function admitPods(view: View, reached: readonly TargetPod[]): Admission {
+/**
+ * A pod that is turned away may have to go back to stable, which uses budget too. So the budget is
+ * shared again, with that pod outside the wave. The wave shrinks in each round, so the loop ends.
+ */
+function admitPods(view: View): Admission {
+  let wave = view.reached.filter((pod) => mayBeAssigned(view, pod, view.candidate));
+  for (;;) {
+    const admission = shareBudget(view, wave);
+    const sentBack = new Set(findSentBack(view, admission.turnedAway));
+    if (sentBack.size === 0) return admission;
+    wave = wave.filter((pod) => !sentBack.has(pod));
+  }
+}
+
+/** Pods that go back come first. Then each pod of the wave is admitted, stays or is turned away. */
+function shareBudget(view: View, wave: readonly TargetPod[]): Admission {
   const { candidate } = view;
-  const inWave = new Set(reached);
+  const inWave = new Set(wave);
   const outsideWave = view.pods.filter((pod) => !inWave.has(pod) && !hasSlot(view, pod));
   const returning = chooseReturning(view, findSentBack(view, outsideWave));
   // Between rollouts, pods may catch up with stable even while a source is missing.
@@ -150,52 +189,46 @@ function admitPods(view: View, reached: readonly TargetPod[]): Admission {
   const budget = createBudget(view, hold !== null, returning);
   const admitted = new Map<Uid, Attempt>();
   const staying = new Set(podsThatSkipStable(view).map(({ uid }) => uid));
-  const admission = { admitted, staying, returning: new Set(returning), budget };
+  const turnedAway: TargetPod[] = [];
+  const admission = { admitted, staying, turnedAway, returning: new Set(returning), budget };
   if (candidate === null) return admission;
 
   // A failed login holds the rollout, and only a retry can end that hold.
-  const loginBudget = reached.some((pod) => awaitsLogin(view, pod) && pod.link.kind === 'connected')
+  const loginBudget = wave.some((pod) => awaitsLogin(view, pod) && pod.link.kind === 'connected')
     ? createBudget(view, stopsLoginRetries(view), returning)
     : budget;
-  // A pod may wait on a superseded revision that has not failed. That saves it one reload.
-  const mayWait = (pod: TargetPod) =>
-    isOnSuperseded(pod, view) && !isQuarantined(view, pod.running?.revision ?? '');
-  const turnedAway: TargetPod[] = [];
-  for (const pod of reached) {
-    const attempt = tryToAdmit(view, pod, candidate, awaitsLogin(view, pod) ? loginBudget : budget);
-    if (attempt !== null) admitted.set(pod.uid, attempt);
-    else if (mayWait(pod) && budget.isFreedSoon()) staying.add(pod.uid);
+  for (const pod of wave) {
+    const { uid, refused } = pod;
+    const need = classifyNeed(view, pod, candidate);
+    const ownBudget = awaitsLogin(view, pod) ? loginBudget : budget;
+    const mayTry = need === 'Nothing' || ownBudget.take(pod);
+    if (mayTry) admitted.set(uid, nextAttempt(view, pod, candidate));
+    // Repeating the refused attempt keeps a pod in the wave, and sends nothing.
+    else if (need === 'Retry' && refused !== null) admitted.set(uid, refused.attempt);
+    else if (mayWaitOnSuperseded(view, pod) && budget.isFreedSoon()) staying.add(uid);
     else turnedAway.push(pod);
   }
-
-  const sentBack = new Set(findSentBack(view, turnedAway));
-  if (sentBack.size === 0) return admission;
-  // The pods that are sent back to stable use budget too. So count again, with those pods outside
-  // the wave.
-  const remaining = reached.filter((pod) => !sentBack.has(pod));
-  return admitPods(view, remaining);
+  return admission;
 }
 
-/**
- * Returns the pod's attempt at the candidate, or null if the pod is not admitted. A first try and
- * a retry after a refusal need budget. Any other pod already holds a slot, and stays admitted.
- */
-function tryToAdmit(
+/** What a pod of the wave needs budget for. A pod that needs none holds a slot, and keeps it. */
+function classifyNeed(
   view: View,
   pod: TargetPod,
   candidate: Revision,
-  budget: ReloadBudget,
-): Attempt | null {
-  const { asked, refused } = pod;
-  const owesAnswer = asked !== null;
+): 'FirstTry' | 'Retry' | 'Nothing' {
+  const owesAnswer = pod.asked !== null;
   const wantsRetry =
     !owesAnswer && hasRefused(pod, candidate, view) && !isExhausted(view, pod, candidate);
+  if (!hasSlot(view, pod)) return wantsRetry ? 'Retry' : 'FirstTry';
   // Between its repeats, a pod that is waiting for its app leaves the budget to other pods.
   const isBetweenRepeats = awaitsApp(view, pod) && retryWaitsUntil(view, pod) !== null;
-  const needsBudget = (wantsRetry && !isBetweenRepeats) || !hasSlot(view, pod);
-  if (!needsBudget || budget.take(pod)) return nextAttempt(view, pod, candidate);
-  // There is no budget. Repeating the refused attempt keeps a pod in the wave, and sends nothing.
-  return wantsRetry && refused !== null ? refused.attempt : null;
+  return wantsRetry && !isBetweenRepeats ? 'Retry' : 'Nothing';
+}
+
+/** A pod may wait on a superseded revision that has not failed. That saves it one reload. */
+function mayWaitOnSuperseded(view: View, pod: TargetPod): boolean {
+  return isOnSuperseded(pod, view) && !isQuarantined(view, pod.running?.revision ?? '');
 }
 
 /** Those of `pods` that have to go back to stable, and have not been asked yet. */
