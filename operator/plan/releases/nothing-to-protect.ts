@@ -2,6 +2,9 @@
  * Waves exist to protect pods that serve on stable. This file finds where there is nothing to
  * protect: a workload has no pods, or its pods were failing before the change.
  *
+ * Each pod is asked two questions. `classifyPast` says whether it has ever served, and
+ * `classifyWitness` what it shows about stable now. The rules only count those answers.
+ *
  * The parameter `pods` has the pods of one workload. `situation.pods` has those of the whole
  * policy.
  */
@@ -13,7 +16,6 @@ import {
   isFailing,
   isPinnedTo,
   isServing,
-  isYetToServe,
   mayRunStable,
   startedPods,
   wasEverReady,
@@ -22,6 +24,17 @@ import type { Facts, View } from '../state/index.ts';
 
 /** A workload counts as being installed for this long after its creation. */
 const INSTALL_MS: Millis = 60_000;
+
+/** Whether a pod counts among the pods on stable, and among those that fail there. */
+const WITNESSES = {
+  /** A canary says nothing about stable. The detached pod that it replaces counts instead. */
+  Canary: { isCounted: false, fails: false },
+  OnEarlierCandidate: { isCounted: false, fails: false },
+  /** The pod may have an earlier candidate, until its sidecar has reported to a new leader. */
+  Unreported: { isCounted: true, fails: false },
+  Failing: { isCounted: true, fails: true },
+  NotFailing: { isCounted: true, fails: false },
+} as const;
 
 /** Why a workload's release needs no waves. Null if the workload has pods to protect. */
 export function whyNothingToProtect(
@@ -37,24 +50,55 @@ export function whyNothingToProtect(
   return areMostFailing(facts, owner, pods) ? 'Unhealthy' : null;
 }
 
+/** The app fails on its very first config, and no pod has ever been Ready. */
+export function hasNeverServed(view: View): boolean {
+  const { workloads, state, situation } = view;
+  const isFirstTarget = state.earlier.length === 0;
+  if (!isFirstTarget || workloads.some(({ detachedReady }) => detachedReady > 0)) return false;
+  const pods = startedPods(situation.pods);
+  if (!pods.every((pod) => classifyPast(pod) === 'NeverServed' && mayRunStable(pod, view)))
+    return false;
+  // In an install, one failing pod is enough: the others may have had no time to fail. An old
+  // workload may have served on pods that are gone, as after a drain, so all its pods have to fail.
+  const isInstall = workloads.length > 0 && workloads.every((it) => isNew(view, it));
+  const failing = pods.filter((pod) => isFailing(pod, view));
+  return failing.length > 0 && (isInstall || failing.length === pods.length);
+}
+
+/** The workload was created a moment ago, and none of its pods is known to have served. */
+function isStillInstalling(facts: Facts, owner: Owner, pods: readonly TargetPod[]): boolean {
+  const hasOnlyNewPods = pods.length > 1 && owner.detached.length === 0;
+  if (!isNew(facts, owner) || !hasOnlyNewPods) return false;
+  return pods.every((pod) => classifyPast(pod) !== 'Served');
+}
+
+function classifyPast(pod: TargetPod): 'Served' | 'NeverServed' | 'Unknown' {
+  // `wasEverReady` knows only what this leader saw. `hasLostReadiness` reads the pod's timestamps.
+  if (isServing(pod) || wasEverReady(pod) || hasLostReadiness(pod)) return 'Served';
+  // Both know the past only of a pod that is replaced.
+  return pod.pin === undefined ? 'Unknown' : 'NeverServed';
+}
+
 /** More than half of the workload's pods on stable are failing. Detached pods count, too. */
 function areMostFailing(facts: Facts, owner: Owner, pods: readonly TargetPod[]): boolean {
-  const { candidate, stable } = facts;
-  // A canary says nothing about stable. The detached pod that it replaces counts instead.
-  const isCanary = (pod: TargetPod) => isPinnedTo(pod, candidate) && !isPinnedTo(pod, stable);
-  const withoutCanary = pods.filter((pod) => !isCanary(pod));
   const isAnyServing = pods.some(isServing);
-  // While some pod serves, the pods of earlier candidates are left out too.
-  const counted = isAnyServing
-    ? withoutCanary.filter((pod) => mayRunStable(pod, facts))
-    : withoutCanary;
-  // A pod may have an earlier candidate until its sidecar has reported to a new leader.
-  const isFailureInDoubt = (pod: TargetPod) => isAnyServing && !hasReported(pod);
-  const failsOnStable = (pod: TargetPod) => isFailing(pod, facts) && !isFailureInDoubt(pod);
+  const witnesses = pods.map((pod) => WITNESSES[classifyWitness(facts, pod, isAnyServing)]);
   const failingDetached = owner.detached.length - owner.detachedReady;
-  const failing = counted.filter(failsOnStable).length + failingDetached;
-  const total = counted.length + owner.detached.length;
+  const failing = witnesses.filter(({ fails }) => fails).length + failingDetached;
+  const total = witnesses.filter(({ isCounted }) => isCounted).length + owner.detached.length;
   return failing > total / 2;
+}
+
+/** While no pod serves, each pod but a canary counts as one on stable, whatever it runs. */
+function classifyWitness(
+  facts: Facts,
+  pod: TargetPod,
+  isAnyServing: boolean,
+): keyof typeof WITNESSES {
+  if (isPinnedTo(pod, facts.candidate) && !isPinnedTo(pod, facts.stable)) return 'Canary';
+  if (isAnyServing && !mayRunStable(pod, facts)) return 'OnEarlierCandidate';
+  if (isAnyServing && !hasReported(pod)) return 'Unreported';
+  return isFailing(pod, facts) ? 'Failing' : 'NotFailing';
 }
 
 /**
@@ -72,14 +116,6 @@ function isEmptiedByRollout({ state, rollout }: Facts, owner: Owner): boolean {
   );
 }
 
-/** The workload was created a moment ago, and none of its pods has served yet. */
-function isStillInstalling(facts: Facts, owner: Owner, pods: readonly TargetPod[]): boolean {
-  // `wasEverReady` knows only what this leader saw. `isYetToServe` also reads the pod's timestamps.
-  const hasNotServed = (pod: TargetPod) => !wasEverReady(pod) && isYetToServe(pod);
-  const hasOnlyNewPods = pods.length > 1 && owner.detached.length === 0;
-  return isNew(facts, owner) && hasOnlyNewPods && pods.every(hasNotServed);
-}
-
 function isNew({ now }: Facts, { createdAt }: Owner): boolean {
   return createdAt !== undefined && now < createdAt + INSTALL_MS;
 }
@@ -87,19 +123,4 @@ function isNew({ now }: Facts, { createdAt }: Owner): boolean {
 /** No ReplicaSet wants a pod, as at zero replicas, or just after a scale from zero. */
 export function isEmptyDeployment({ kind, templates, detached }: Owner): boolean {
   return kind === 'Deployment' && detached.length === 0 && templates.every(({ size }) => !size);
-}
-
-/** The app fails on its very first config, and no pod has ever been Ready. */
-export function hasNeverServed(view: View): boolean {
-  if (view.workloads.some(({ detachedReady }) => detachedReady > 0)) return false;
-  const pods = startedPods(view.situation.pods);
-  const wasNeverReady = (pod: TargetPod) =>
-    pod.pin?.firstReadyAt === null && !hasLostReadiness(pod);
-  const isFirstTarget = view.state.earlier.length === 0;
-  if (!isFirstTarget || !pods.every((pod) => wasNeverReady(pod) && mayRunStable(pod, view)))
-    return false;
-  // An old workload may have served on pods that are gone, so all its pods have to fail.
-  const failing = pods.filter((pod) => isFailing(pod, view));
-  const isInstall = view.workloads.length > 0 && view.workloads.every((it) => isNew(view, it));
-  return failing.length > 0 && (isInstall || failing.length === pods.length);
 }
