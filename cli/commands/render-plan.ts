@@ -3,7 +3,6 @@
  * rollout, and the gates.
  */
 
-import { timeOf } from '../../crds/kind.ts';
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { sourcesOfPolicy } from '../../crds/source.ts';
@@ -11,6 +10,7 @@ import type { PolicyDelivery } from '../../lib/delivery/policy-deliveries.ts';
 import { type Delivery, sayDeliveryReason } from '../../lib/model/delivery.ts';
 import type { SourceKey } from '../../lib/model/file-names.ts';
 import type { Millis } from '../../lib/model/situation.ts';
+import { formatTime } from '../../lib/model/words.ts';
 import { toPlannerPolicy, windowOf } from '../../lib/policy/planned-policy.ts';
 import { matchesRestartOn } from '../../lib/sources/key-patterns.ts';
 import { allowedUnavailable, countReached } from '../../operator/plan/pods/index.ts';
@@ -193,8 +193,4 @@ function describeWindows(
       ? ' It would not finish by then, and would continue in the next one.'
       : '';
   return [`Its window is open until ${formatTime(changesAt)}${next}.${overrunNote}`];
-}
-
-function formatTime(at: Millis): string {
-  return timeOf(at).replace('.000Z', 'Z');
 }

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { V1ConfigMap } from '@kubernetes/client-node';
 import type { ExternalConfig } from '../../crds/external-config.ts';
 import { API_VERSION, CHANGED_BY, COPIED_FOR, COPIED_VERSION, COPIER } from '../../crds/kind.ts';
+import { encodeSecret } from '../../lib/access/secret-keys.ts';
 import type { ApiFields } from '../../lib/kube/api-types.ts';
 import { type Kube, type KubeObject, pathOf } from '../../lib/kube/client.ts';
 import type { Content } from '../presets/preset.ts';
@@ -83,8 +84,5 @@ export async function writeTarget(
 
 /** The data as the API server has it. A Secret's values are in Base64. */
 export function toStoredData(config: ExternalConfig, data: Content['data']): Content['data'] {
-  if (!targetOf(config).isSecret) return data;
-  return Object.fromEntries(
-    Object.entries(data).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
-  );
+  return targetOf(config).isSecret ? encodeSecret(data) : data;
 }

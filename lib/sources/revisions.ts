@@ -42,6 +42,10 @@ import {
  */
 export const COPY_LABEL = 'fleetreload.dev/copy';
 
+export function isStableCopy({ metadata }: Pick<SourceData, 'metadata'>): boolean {
+  return metadata.labels?.[COPY_LABEL] === 'stable';
+}
+
 /**
  * This annotation names the source of a copy. It tells a later policy which source a pinned pod
  * reads.

@@ -22,7 +22,7 @@ import {
   type SourceKind,
 } from './content.ts';
 import {
-  COPY_LABEL,
+  isStableCopy,
   KEY_ANNOTATION,
   metadataOf,
   SOURCE_ANNOTATION,
@@ -293,9 +293,9 @@ async function writeObject(
     ...bodyOf(files),
     metadata: { name: stable, labels: { ...labels, [POLICY_LABEL]: policy }, annotations },
   };
-  if (owner.updatesOnly && (existing === null || !isOurs(existing))) return null;
+  if (owner.updatesOnly && (existing === null || !isStableCopy(existing))) return null;
   if (existing === null) return await kube.create<SourceData>(sourcePath(kind, namespace), body);
-  if (!isOurs(existing))
+  if (!isStableCopy(existing))
     return new Problem(`${kind} ${stable} is not ours, and pods may start on it: delete it`);
   const isUpToDate =
     existing.metadata.labels?.[POLICY_LABEL] === policy &&
@@ -342,7 +342,7 @@ async function readStables(
     const object = version === null ? null : await kube.get<SourceData>(path);
     if (object !== null) {
       origins.push(originOf(object));
-      if (!isOurs(object) || !areWrittenTogether(origins)) return null;
+      if (!isStableCopy(object) || !areWrittenTogether(origins)) return null;
     }
     const content = contentOf(storage, namespace, source, object);
     if (content.digest === null && !source.optional) return null;
@@ -431,10 +431,6 @@ function keyOf({ namespace, policy }: StableOwner): string {
 
 function hasAnnotations({ metadata }: SourceData, wanted: Labels): boolean {
   return Object.entries(wanted).every(([key, value]) => metadata.annotations?.[key] === value);
-}
-
-function isOurs({ metadata }: SourceData): boolean {
-  return metadata.labels?.[COPY_LABEL] === 'stable';
 }
 
 function isAbsent({ metadata }: SourceData): boolean {

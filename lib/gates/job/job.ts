@@ -4,6 +4,7 @@
 
 import type { JobSpec } from '../../../crds/gates/job.ts';
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
+import { REVISION_ANNOTATION } from '../../inject/pin.ts';
 import { type Labels, pathIn, pathOf } from '../../kube/client.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { isObject } from '../../text/json.ts';
@@ -35,7 +36,6 @@ import {
   unknown,
 } from '../gate.ts';
 
-const REVISION_ANNOTATION = 'fleetreload.dev/revision';
 const POLL_MS = 2_000;
 const MAX_MESSAGE_LENGTH = 160;
 

@@ -11,6 +11,7 @@ import type { SourceKind } from '../../../lib/sources/content.ts';
 import {
   COPY_LABEL,
   isPinOf,
+  isStableCopy,
   isStableOf,
   SOURCE_ANNOTATION,
   stableName,
@@ -348,10 +349,6 @@ function isPartOf(kind: SourceKind, part: SourceData, whole: SourceData): boolea
   const { filesOf } = kinds[kind];
   const bytesByKey = new Map(filesOf(whole).map(({ key, bytes }) => [key, bytes]));
   return filesOf(part).every(({ key, bytes }) => bytesByKey.get(key)?.equals(bytes) === true);
-}
-
-function isStableCopy({ metadata }: StoredCopy): boolean {
-  return metadata.labels?.[COPY_LABEL] === 'stable';
 }
 
 function isYoung(copy: StoredCopy, { now }: ReportContext): boolean {
