@@ -61,7 +61,9 @@ export function prefixMessage(words: string, message: Message): Message {
 }
 
 export function cutMessage({ message, clauses }: Message, max: number): Message {
-  return joinMessages([{ message: cut(message, max), clauses }]);
+  const short = cut(message, max);
+  // Joining drops the clauses that are cut off, but may add a space to the text.
+  return { ...joinMessages([{ message: short, clauses }]), message: short };
 }
 
 /** Splits at each `; ` that is outside of double quotes and parentheses. */
