@@ -163,7 +163,7 @@ function aRelease(overrides: object = {}, kind = 'Deployment') {
   return { cluster, expiryAt, listFailing, pods, templates, setPatches };
 }
 
-test('only a reconcile whose writes succeed renews the hold of a moving rollout', async () => {
+test('only a reconcile whose writes succeed renews the fence of a moving rollout', async () => {
   const { cluster, expiryAt, listFailing } = aRelease();
   assert.deepEqual([await expiryAt(0), await expiryAt(0.5), await expiryAt(1)], [10, 10, 11]);
   cluster.refusesSets = true;
@@ -189,7 +189,7 @@ test('while the status cannot be written, a cap is lowered to the wave, but neve
   assert.deepEqual([await capsWrittenOver(0), await capsWrittenOver(4)], [null, ['candidate.1']]);
 });
 
-test('a hold is not renewed while our own deletes of pods are refused', async () => {
+test('a fence is not renewed while our own deletes of pods are refused', async () => {
   const { cluster, expiryAt } = aRelease({}, 'DaemonSet');
   assert.deepEqual([await expiryAt(0), await expiryAt(1)], [10, 11]);
   cluster.refusesPods = true;
@@ -228,7 +228,7 @@ test('a controller may delete no pod until the watch shows our own delete', asyn
   assert.deepEqual([...decisions.values()], ['allowed', 'allowed']);
 });
 
-test('the hold of a frozen release does not expire', async () => {
+test('the fence of a frozen release does not expire', async () => {
   const { expiryAt } = aRelease({ freezes: { get: () => 'a sale' } });
   assert.equal(await expiryAt(0), null);
 });

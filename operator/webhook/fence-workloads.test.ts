@@ -271,7 +271,7 @@ function aStatefulPod(name: string, status = 'True') {
 
 // A leader that restarts again and again answers, and has not failed for long.
 for (const leader of ['away', 'failing', true] as const)
-  test(`the hold of a moving rollout ends ten minutes after its last renewal (leader: ${leader})`, async (t) => {
+  test(`the fence of a moving rollout ends ten minutes after its last renewal (leader: ${leader})`, async (t) => {
     const { cluster, review, wait } = aWebhook(t, IN_WAVE);
     Object.assign(cluster, { leader, policies: holdingV2(FENCE_LEASE_MS) });
     const mayDelete = async () => (await review('pods', null, aStatefulPod('web-0'))).allowed;
@@ -282,7 +282,7 @@ for (const leader of ['away', 'failing', true] as const)
   });
 
 for (const leader of ['away', 'failing'] as const) {
-  test(`a lasting hold outlives an hour and a scale-down, but not its template (leader: ${leader})`, async (t) => {
+  test(`a lasting fence outlives an hour and a scale-down, but not its template (leader: ${leader})`, async (t) => {
     const { cluster, review, wait } = aWebhook(t, REFUSED);
     const mayDelete = async (pod: string) =>
       (await review('pods', null, aStatefulPod(pod))).allowed;
@@ -401,7 +401,7 @@ for (const [leader, pod, isAllowed, why] of [
     assert.equal((await review('pods', null, pod)).allowed, isAllowed);
   });
 
-test('while the leader cannot read the state, old holds stay and nothing new is held', async (t) => {
+test('while the leader cannot read the state, old fences stay and nothing new is fenced', async (t) => {
   const { cluster, review } = aWebhook(t);
   const mayDelete = async () => (await review('pods', null, aStatefulPod('web-0'))).allowed;
   cluster.policies = holdingV2(null, { reasons: [{ reason: 'StateUnreadable' }] });
