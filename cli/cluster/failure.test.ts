@@ -3,6 +3,8 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { CallOptions } from '../../lib/kube/client.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
+import { encryptLog } from '../../lib/policy/encrypted-log.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import { aPolicy, healthy } from '../testing/objects.ts';
 import type { Cluster } from './cluster.ts';
@@ -13,11 +15,16 @@ const REVISION = '9c01d2e4b6a83f2a';
 const MESSAGE =
   'web-1 refused 9c01d2e4: container app ended during the command; kubectl logs -n shop web-1 -c app --previous may say why';
 
-/** `secret` answers the user's request for the pod's Secret. */
-type Given = { readonly secret?: (() => Promise<object>) | null; readonly options?: object };
+type Given = {
+  /** Answers the user's request for the pod's Secret. */
+  readonly secret?: (() => Promise<object>) | null;
+  readonly options?: object;
+  /** Replaces methods of the client. Without it, the operator has kept no log. */
+  readonly client?: object;
+};
 
-/** The operator has kept no log, and the kubelet has restarted the app, which is Ready again. */
-function explainCrash(exitedAfterMs: number, { secret = null, options = {} }: Given = {}) {
+/** The kubelet has restarted the app, which is Ready again. */
+function explainCrash(exitedAfterMs: number, { secret = null, options = {}, client }: Given = {}) {
   const failure = { reason: 'PodRefused', revision: REVISION };
   const failureTime = new Date(STARTED_AT + 1000).toISOString();
   const status = {
@@ -40,7 +47,7 @@ function explainCrash(exitedAfterMs: number, { secret = null, options = {} }: Gi
       Readable.from([query?.['previous'] ? 'fatal: no workers' : 'config loaded']),
   };
   return readFailure(
-    { kube, namespace: 'shop' } as unknown as Cluster,
+    { kube: { ...kube, ...client }, namespace: 'shop' } as unknown as Cluster,
     { ...aPolicy(healthy), status } as unknown as ReloadPolicy,
     [{ ...pod, refersTo: secret ? ['Secret/db'] : [] } as unknown as Pod],
     options,
@@ -75,4 +82,34 @@ test('a user who may not read the Secret gets the log only on request', async ()
   assert.match(unasked.details.join(), /kubectl reload get web -n shop --show-log/);
   const asked = await explainCrash(1000, { secret, options: { isLogRequested: true } });
   assert.equal(asked.why, 'the app logged: fatal: no workers');
+});
+
+/** A client for a cluster in which the operator has kept the failed pod's log. */
+async function keepLog(line: string, isMasked: boolean) {
+  let key = '';
+  const create = async (_: string, { spec }: { readonly spec: { readonly key: string } }) => {
+    ({ key } = spec);
+    return { metadata: { name: 'key', resourceVersion: '1' } };
+  };
+  const metadata = { namespace: 'shop', name: 'web-7', uid: 'r' };
+  const kept = { pod: 'web-1', container: 'app', lines: [line], isMasked };
+  const log = await encryptLog({ create } as never, metadata, kept);
+  const denial = new KubeError(`the key is ${key}`, { status: 403, reason: 'Forbidden' });
+  return {
+    get: async (path: string) =>
+      path.endsWith('/reloads/web-7') ? { metadata, spec: {}, status: { log } } : null,
+    replace: () => Promise.reject(denial),
+  };
+}
+
+test('the page gets a kept log unasked only if the operator has hidden all Secrets', async () => {
+  const read = async (line: string, isMasked: boolean, isLogRequested = false) => {
+    const options = { isOnPage: true, isLogRequested };
+    return await explainCrash(1000, { client: await keepLog(line, isMasked), options });
+  };
+  assert.deepEqual((await read('fatal: ***', true)).log?.lines, ['fatal: ***']);
+  const unasked = await read('fatal: hunter2', false);
+  assert.doesNotMatch(JSON.stringify(unasked), /hunter2/);
+  assert.equal(unasked.isLogWithheld, true);
+  assert.deepEqual((await read('fatal: hunter2', false, true)).log?.lines, ['fatal: hunter2']);
 });

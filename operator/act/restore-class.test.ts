@@ -9,7 +9,9 @@ const aClass = (name: string, spec: object) => {
   return { metadata: { name, uid: name, resourceVersion: '1', annotations }, spec } as KubeObject;
 };
 
-test('only the class default comes back, with its last spec, also after a failed write', async (t) => {
+test('only the class default comes back, with its last spec, also after a failed write', {
+  timeout: 30_000,
+}, async (t) => {
   const created = Promise.withResolvers<unknown>();
   const outages = [new Error('no answer')];
   const create = async (_: string, body: object) => {
