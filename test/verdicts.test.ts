@@ -156,6 +156,17 @@ test('a new leader keeps RestartNeeded until the sidecars have reported', () => 
   assert.deepEqual([after?.phase, after?.message], ['Paused', before?.message]);
 });
 
+test('a new leader does not count more pods as up to date than are left', () => {
+  const [running] = policyAfter({ running: BOOTED }).status?.verdicts ?? [];
+  const upToDateAfter = (pods: number) =>
+    policyAfter({
+      pod: { running: null, link: { kind: 'unreported' } },
+      situation: { leaderSince: NOW - 1_000 },
+      input: { lastVerdicts: running && [{ ...running, pods }] },
+    }).status?.pods?.upToDate;
+  assert.deepEqual([2, 3].map(upToDateAfter), [2, 0]);
+});
+
 test('probes alone give 0 and say so, and 5 with --require-gate', async () => {
   const after = (isJudged: boolean) =>
     policyAfter({ running: BOOTED, progress: { evidence: [{ revision: R2, isJudged }] } });

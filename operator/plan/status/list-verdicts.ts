@@ -2,7 +2,12 @@
 
 import { sayKeys } from '../../../lib/model/file-names.ts';
 import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
-import { VERDICTS, type VerdictCode, type VerdictGroup } from '../../../lib/model/verdicts.ts';
+import {
+  countPodsIn,
+  VERDICTS,
+  type VerdictCode,
+  type VerdictGroup,
+} from '../../../lib/model/verdicts.ts';
 import { earliest } from '../../../lib/model/words.ts';
 import {
   byName,
@@ -34,16 +39,20 @@ export function listVerdicts(facts: Facts): {
     if (group === undefined) byCode.set(verdict.code, [{ pod, verdict }]);
     else group.push({ pod, verdict });
   }
-  // A new leader believes its predecessor until the sidecars have reported.
-  if (byCode.has('AwaitingReport') && input.lastVerdicts !== undefined)
-    return { verdicts: input.lastVerdicts, changesAt: reportsDeadline(situation) };
-
   const verdicts = (Object.keys(VERDICTS) as readonly VerdictCode[]).flatMap((code) => {
     const group = byCode.get(code);
     return group === undefined ? [] : describeGroup(code, group, facts);
   });
+  // A new leader believes its predecessor until the sidecars have reported, unless it sees that
+  // fewer pods can run the edit.
+  const { lastVerdicts } = input;
+  const awaited = byCode.get('AwaitingReport')?.length ?? 0;
+  const mayRun = countPodsIn(verdicts, 'Runs') + awaited;
+  if (awaited > 0 && lastVerdicts !== undefined && countPodsIn(lastVerdicts, 'Runs') <= mayRun)
+    return { verdicts: lastVerdicts, changesAt: reportsDeadline(situation) };
+
   const loading = byCode.get('Loading')?.map(({ verdict }) => verdict.changesAt ?? null) ?? [];
-  const reportsAt = byCode.has('AwaitingReport') ? reportsDeadline(situation) : null;
+  const reportsAt = awaited > 0 ? reportsDeadline(situation) : null;
   return { verdicts, changesAt: earliest([...loading, reportsAt]) };
 }
 
