@@ -158,13 +158,15 @@ test('a new leader keeps RestartNeeded until the sidecars have reported', () => 
 
 test('a new leader does not count more pods as up to date than are left', () => {
   const [running] = policyAfter({ running: BOOTED }).status?.verdicts ?? [];
-  const upToDateAfter = (pods: number) =>
+  const upToDateAfter = (pods: number, progress = {}) =>
     policyAfter({
+      progress,
       pod: { running: null, link: { kind: 'unreported' } },
       situation: { leaderSince: NOW - 1_000 },
       input: { lastVerdicts: running && [{ ...running, pods }] },
     }).status?.pods?.upToDate;
-  assert.deepEqual([2, 3].map(upToDateAfter), [2, 0]);
+  assert.deepEqual([upToDateAfter(2), upToDateAfter(3)], [2, 0]);
+  assert.equal(upToDateAfter(1, { candidate: R2 }), 0, 'the canary may have left');
 });
 
 test('probes alone give 0 and say so, and 5 with --require-gate', async () => {

@@ -44,8 +44,8 @@ export function listVerdicts(facts: Facts): {
     return group === undefined ? [] : describeGroup(code, group, facts);
   });
   // A new leader believes its predecessor until the sidecars have reported, unless it sees that
-  // fewer pods can run the edit.
-  const { lastVerdicts } = input;
+  // fewer pods can run the edit. In a rollout it could not see that a canary has left.
+  const lastVerdicts = facts.progress.candidate === null ? input.lastVerdicts : undefined;
   const awaited = byCode.get('AwaitingReport')?.length ?? 0;
   const mayRun = countPodsIn(verdicts, 'Runs') + awaited;
   if (awaited > 0 && lastVerdicts !== undefined && countPodsIn(lastVerdicts, 'Runs') <= mayRun)
