@@ -6,10 +6,12 @@
  * - `podToTestWebhook`, during a rollout: the rollout is held until a new pod has a pin.
  *
  * Each returns a list of at most one pod, because the webhook may still be away. The limits of
- * move/limits.ts apply to these pods as to any other.
+ * move/limits.ts apply to these pods as to any other, and to those of `podsToRecover`.
  */
 
+import { traitsOf } from '../../../lib/model/reasons.ts';
 import type { Millis, Revision, TargetPod } from '../../../lib/model/situation.ts';
+import { listHolds } from '../holds/index.ts';
 import {
   countMissing,
   isDown,
@@ -31,6 +33,8 @@ import {
   type Snapshot,
   type View,
 } from '../state/index.ts';
+import { wasJustCreatedInWave } from '../waves/index.ts';
+import { countBlockedBy } from './blocking-pods.ts';
 import { limitReplacements } from './limits.ts';
 
 /** Pods that are replaced one at a time, and when the next one is due. */
@@ -116,6 +120,42 @@ export function isReplacedInVain(view: View, pod: TargetPod, assigned?: Revision
   const live = liveRevision(view.source);
   const hasLiveContent = readsAllOf(pod, live) && !pin?.mayBeOlder;
   return hasLiveContent || assigned !== live;
+}
+
+/**
+ * Without the webhook, the pods that fail on content which the sources have left, such as a revoked
+ * password. Only their pins keep them down. A successor has no pin, so it never goes for this.
+ */
+export function podsToRecover(view: View): readonly TargetPod[] {
+  const { pods, rollout, harm } = view;
+  if (!isActive(rollout) || rollout.startedAt === null || harm !== undefined) return [];
+  const successors = unpinnedSince(pods, rollout.startedAt)?.pods ?? [];
+  if ((!view.isWebhookAway && successors.length === 0) || !maySpreadLiveEdit(view)) return [];
+  const live = liveRevision(view.source);
+  const lacksEdit = (pod: TargetPod) =>
+    pod.managed && pod.pin?.blocked === null && !isPinnedTo(pod, live) && !readsAllOf(pod, live);
+  const failing = pods
+    .filter((pod) => lacksEdit(pod) && isFailing(pod, view) && !wasJustCreatedInWave(view, pod))
+    .toSorted((a, b) => (a.ordinal ?? 0) - (b.ordinal ?? 0));
+  // The edit may be no cure. So one pod goes first, and the others only while successors serve.
+  if (!successors.every(isServing) || countMissing(view) > countBlockedBy(view, failing)) return [];
+  return successors.length === 0 ? failing.slice(0, 1) : failing;
+}
+
+/** The sources' edit is neither refused nor held, and no later wave needs an approval for it. */
+function maySpreadLiveEdit(view: View): boolean {
+  const { situation, source, stable, policy, rollout } = view;
+  if (source.kind !== 'present') return false;
+  // In a catch-up the edit is stable already, and has no verdict.
+  const { verdict = 'free', seen } = situation.progress?.edit ?? {};
+  if (verdict !== 'free' || (seen?.revision ?? stable) !== source.revision) return false;
+  const isOnlyRenewal = source.isRenewal && !source.hidesEdit;
+  const needsApproval = policy.waves.slice(rollout.wave + 1).some(({ approval }) => approval);
+  if (needsApproval && !(isOnlyRenewal && policy.renewalsSkipApproval)) return false;
+  // The verdict is from the last reconcile, and a hold may have begun since.
+  return listHolds(view).every(({ reasons }) =>
+    reasons.every((it) => traitsOf(it)?.live === 'free'),
+  );
 }
 
 function firstPodIfDue(queue: PodQueue | null, now: Millis): readonly TargetPod[] {

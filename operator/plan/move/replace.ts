@@ -37,7 +37,12 @@ import { deleteLostPods } from './lost.ts';
 import { doAllStartOnCandidate, slotsLeft } from './new-pods.ts';
 import { startsOnByTemplate } from './new-release-pods.ts';
 import { replaceForReleases } from './release.ts';
-import { harmedUnpinnedPod, isReplacedInVain, podToTestWebhook } from './replace-unpinned.ts';
+import {
+  harmedUnpinnedPod,
+  isReplacedInVain,
+  podsToRecover,
+  podToTestWebhook,
+} from './replace-unpinned.ts';
 import { replaceTrialPod } from './trial-pod.ts';
 
 /**
@@ -133,7 +138,8 @@ function podsToReplace(
     ...toStable.toSorted((a, b) => (b.ordinal ?? 0) - (a.ordinal ?? 0) || byName(a, b)),
     ...toCandidate.slice(0, freeSlots),
   ]);
-  return [...due].filter((pod) => !isReplacedInVain(view, pod, assigned.get(pod.uid)));
+  const useful = [...due].filter((pod) => !isReplacedInVain(view, pod, assigned.get(pod.uid)));
+  return [...new Set([...useful, ...podsToRecover(view)])];
 }
 
 /**
