@@ -234,6 +234,43 @@ for (const [statuses, serverVersion, expected, title] of [
     assert.equal(store.get('shop/a'), '2');
   });
 
+// A server that shuts down in good order ends its watches, and the next server may answer at once.
+for (const [how, close] of [
+  ['breaks', 'cut'],
+  ['ends without an error', 'end'],
+] as const)
+  test(`a restore is noticed within two minutes if the watch ${how}`, async (t) => {
+    const { server, store } = start(t, {}, { random: () => 0.999 });
+    const first = await server.streamList();
+    await store.synced;
+    server.version = '4';
+    first[close]();
+    // A watch from a version that the server has not reached is silent until its timeout.
+    let seconds = 0;
+    let next = await server.nextWatch();
+    while (!next.query['sendInitialEvents']) {
+      seconds += Number(next.query['timeoutSeconds']);
+      assert.ok(seconds <= 120, `no list after ${seconds} s`);
+      next.end();
+      next = await server.nextWatch();
+    }
+    assert.equal(store.isStale(), true);
+  });
+
+for (const [hasBookmark, serverVersion, title] of [
+  [true, '4', 'the server is not asked for its version after a watch with a bookmark'],
+  [false, '5', 'a silent watch resumes if the server has our version'],
+] as const)
+  test(title, async (t) => {
+    const { server } = start(t);
+    (await server.streamList()).end();
+    const second = await server.nextWatch();
+    server.version = serverVersion;
+    if (hasBookmark) second.send(bookmark('5'));
+    second.end();
+    assert.equal((await server.nextWatch()).query['resourceVersion'], '5');
+  });
+
 test('a list that is forbidden after an outage does not keep its readers waiting', async (t) => {
   const { server, store } = start(t);
   const first = await server.streamList();

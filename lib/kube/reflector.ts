@@ -122,6 +122,8 @@ type Reflector = {
   isSynced: boolean;
   /** No watch has opened since the last failure. */
   isCutOff: boolean;
+  /** The last watch has had no event, not even the bookmark before its end. */
+  isSilent: boolean;
   isStale: boolean;
   failuresInARow: number;
 };
@@ -163,6 +165,7 @@ export function reflect<R extends KubeObject, T>(
     version: null,
     isSynced: false,
     isCutOff: false,
+    isSilent: false,
     isStale: false,
     failuresInARow: 0,
   };
@@ -223,7 +226,9 @@ function listAndWatchWithNewRight(reflector: Reflector): Promise<void> {
 /** Lists if a list is due, and then watches until the stream ends. */
 async function listAndWatch(reflector: Reflector): Promise<void> {
   const { path, signal, log } = reflector.options;
-  if (reflector.isCutOff && !reflector.isStale && (await isAheadOfServer(reflector))) {
+  // If the servers were swapped without a failed request, silence is the only sign of a restore.
+  const isInDoubt = reflector.isCutOff || reflector.isSilent;
+  if (isInDoubt && !reflector.isStale && (await isAheadOfServer(reflector))) {
     reflector.isStale = true;
     reflector.version = null;
   }
@@ -314,8 +319,10 @@ async function watchOnce(reflector: Reflector): Promise<void> {
     const query = buildWatchQuery(reflector);
     const body = await kube.watch(path, { query, metadataOnly, signal: watchdog.signal });
     reflector.isCutOff = false;
+    reflector.isSilent = true;
     for await (const event of eventsOf(request, body)) {
       watchdog.reset();
+      reflector.isSilent = false;
       recordResponse(reflector);
       if (event.kind === 'too long') recordLongLine(reflector);
       else applyEvent(reflector, event, reflector.version === null ? listedKeys : null);
