@@ -355,6 +355,7 @@ function buildPodInput(
     topologyOf: (pod) => topologyOf(pod, spreadKeys, context.nodes.get),
     harm,
     isGenerated: hasChosenHandle(policy),
+    isRestartOnly: policy.spec.handle.restart !== undefined,
     madeLive,
     hasRevoked,
     // An unpinned pod that is made during a rollout would hold that rollout, as a sign that the

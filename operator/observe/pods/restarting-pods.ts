@@ -54,6 +54,8 @@ export type PodInput = Partial<PinnedCopies> & {
   /** Why no pod is replaced for an edit. */
   readonly harm?: Harm | null;
   readonly isGenerated?: boolean;
+  /** The policy has `handle.restart`, so it sends nothing to a sidecar. */
+  readonly isRestartOnly?: boolean;
   /** The sources that have become Live because they keep changing. */
   readonly madeLive?: readonly Pick<SourceRef, 'kind' | 'name'>[];
   /** New pods get a live Secret in place of a revoked value. */
@@ -370,13 +372,17 @@ function podRevisions(
   if (hasLiveSecret && !hasRevoked) return [];
   const stableSources = contents.find(({ name }) => name === stable)?.sources ?? [];
   if (slot === undefined && stableSources.length === 0) return null;
-  const { isLive, pinsOf } = indexReferences(refersTo);
+  const { isLive, pinsOf, hasStable } = indexReferences(refersTo);
+  // The sidecar of an earlier handle still provides the source, and no edit reaches it.
+  const isLeftToSidecar = (source: SourceContent) =>
+    input.isRestartOnly && hasStable(source) && pinsOf(source).length === 0;
   const matchesPod = (source: SourceContent) => {
     const fits = (copy: string) =>
       copy === copyOf(source) ||
       (keysRead !== undefined && input.readsSame?.(keysRead, copy, source) === true);
     // If stable does not have this source, the live object counts for every revision.
-    const inStable = isLive(source) ? findSource(stableSources, source) : undefined;
+    const inStable =
+      isLive(source) || isLeftToSidecar(source) ? findSource(stableSources, source) : undefined;
     return (inStable === undefined || fits(copyOf(inStable))) && pinsOf(source).every(fits);
   };
   return contents.filter(({ sources }) => sources.every(matchesPod)).map(({ name }) => name);

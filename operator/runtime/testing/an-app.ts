@@ -231,6 +231,7 @@ export function createApp({
       const crash = { readySince: undefined, unreadySince: now, trouble: CRASH };
       pods = pods.map((pod, i) => (i === 0 ? Object.assign({}, pod, crash) : pod));
     },
+    deletePods: () => (pods = []),
     restartOperator: () => Object.assign(context, { cache: createLeaderCache(() => now) }),
     countPinned: () => pods.filter(({ version }) => version >= 0).length,
     liveSources: () =>
