@@ -79,3 +79,13 @@ test('a written policy keeps its rollouts, and no pod starves', async () => {
   assert.ok(app.seen.lagSeconds <= TWO_ROLLOUTS_SECONDS, `${app.seen.lagSeconds} s behind`);
   assert.match(app.protection(), /each rollout finishes first/);
 });
+
+test('the pods of a source that has become Live lose their pins without the webhook, too', async () => {
+  const app = createApp({});
+  for (let edits = 0; edits < 120 && !app.liveSources()?.length; edits++) await app.edit(1, 10);
+  assert.equal(app.status()?.memory?.progress?.startedBy?.kind, 'Unpin');
+  assert.ok(app.countPinned() > 0);
+  Object.assign(app.context.webhook, { state: () => 'down', isAnswering: async () => false });
+  await app.run(TWO_ROLLOUTS_SECONDS);
+  assert.deepEqual([app.countPinned(), app.status()?.phase], [0, 'Healthy']);
+});
