@@ -101,6 +101,20 @@ for (const [options, what] of [
     assert.equal(app.seen.created, 4);
   });
 
+for (const kind of ['Deployment', 'StatefulSet'] as const)
+  test(`a crashing pod of a ${kind} with data in an emptyDir stays, and the status says so`, async () => {
+    const app = createApp({
+      kind,
+      container: VARIABLES,
+      workload: { localData: 'DataInEmptyDir' },
+    });
+    await app.run(10);
+    app.crashFirstPod();
+    await app.edit(1, 600);
+    assert.equal(app.seen.created, 3);
+    assert.notEqual(app.status()?.phase, 'Healthy');
+  });
+
 for (const policy of [{}, { isWritten: true }])
   test(`only a key that pods read replaces them: ${JSON.stringify(policy)}`, async () => {
     const app = createApp({ ...policy, keysRead: ['app.conf', 'optional'] });

@@ -156,6 +156,16 @@ for (const [pods, fields] of [
     assert.equal(app.seen.created, 6);
   });
 
+test('handle.restart replaces no pod whose successor would have the sidecar again', async () => {
+  const policyFields = { sources: [{ configMap: { name: 'web' } }] };
+  const app = createApp({ isWritten: true, policyFields, workload: { hasSidecar: true } });
+  giveSidecars(app, ['ConfigMap/web-stable']);
+  await app.run(20);
+  await edit(app);
+  assert.equal(app.seen.created, 3);
+  assert.match(app.status()?.message ?? '', /has the sidecar in its own template: remove it there/);
+});
+
 type App = ReturnType<typeof createApp>;
 
 /** The first three pods have the sidecar in place of their pin. */

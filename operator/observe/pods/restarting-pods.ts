@@ -116,7 +116,10 @@ export function restartingPod(pod: Pod, input: PodInput): ReplacedPod {
       startupMs,
       firstReadyAt,
       readyAt,
-      blocked: workload === undefined ? null : whyBlocked(pod, workload, fitting.on, input),
+      blocked:
+        workload === undefined
+          ? null
+          : (whyKeepsSidecar(pod, workload, input) ?? whyBlocked(pod, workload, fitting.on, input)),
       unreplaced: input.unreplaced.get(pod.uid) ?? null,
       trouble: convertTrouble(pod),
     },
@@ -254,13 +257,10 @@ export function podOfRelease(pod: Pod, reloaded: Reloaded, input: PodInput): Rep
 export function leavingPod(pod: Pod, managed: boolean, input: PodInput): TargetPod {
   const converted = restartingPod(pod, input);
   const workload = findWorkload(pod, input);
-  const sidecarInTemplate = workload?.hasSidecar
-    ? `${workload.owner.key} has the sidecar in its own template: remove it there`
-    : null;
   const whyCannotLeave =
     workload === undefined
       ? 'no controller recreates it: delete the pod yourself'
-      : sidecarInTemplate;
+      : saySidecarInTemplate(workload);
   // Whatever such a pod reads equals stable, and no webhook is expected to pin its successor.
   const pin = {
     ...converted.pin,
@@ -422,6 +422,18 @@ function needsUnpin({ refersTo = [] }: Pod, { madeLive = [], harm }: PodInput): 
   return harm == null && madeLive.some((it) => indexReferences(refersTo).pinsOf(it).length > 0);
 }
 
+function saySidecarInTemplate({ hasSidecar, owner }: Workload): string | null {
+  return hasSidecar ? `${owner.key} has the sidecar in its own template: remove it there` : null;
+}
+
+/** With `handle.restart`, no edit would reach a successor that has the same sidecar again. */
+function whyKeepsSidecar(pod: Pod, workload: Workload, input: PodInput): string | null {
+  if (!input.isRestartOnly || !workload.hasSidecar) return null;
+  const { hasStable } = indexReferences(pod.refersTo ?? []);
+  const isLeftToSidecar = input.contents.some(({ sources }) => sources.some(hasStable));
+  return isLeftToSidecar ? saySidecarInTemplate(workload) : null;
+}
+
 /** Why the operator must not replace the pod, or null if it may. */
 function whyBlocked(pod: Pod, workload: Workload, on: Pin['on'], input: PodInput): string | null {
   const { harm, newestTemplateOf, canaryTemplates, candidate, stable } = input;
@@ -436,8 +448,9 @@ function whyBlocked(pod: Pod, workload: Workload, on: Pin['on'], input: PodInput
   const runsFailedContent = release?.hasFailed === true && on?.includes(stable ?? '') === false;
   const isCanaryOfRelease =
     workload.wanted > 1 && (release?.isComplete === false || runsFailedContent);
-  if (mayReplaceDespite(harm, { isCrashing, hasOutdatedPin, hasNewTemplate, isCanaryOfRelease }))
-    return sayPendingRelease(pod, workload, newestTemplateOf);
+  const hasLocalData = workload.localData !== undefined;
+  const facts = { isCrashing, hasOutdatedPin, hasLocalData, hasNewTemplate, isCanaryOfRelease };
+  if (mayReplaceDespite(harm, facts)) return sayPendingRelease(pod, workload, newestTemplateOf);
   return `that could harm ${workload.owner.key}: ${HARMS[harm]}. Delete the pod when it is safe`;
 }
 

@@ -53,14 +53,17 @@ export function mayAwaitPerson(snapshot: Snapshot, pod: TargetPod): boolean {
  * Whether we may replace a pod despite the harm. `pin.blocked` carries the answer to the plan.
  * - A new template is the owner's own request for a restart. Its canary may go back, too.
  * - A crashing pod may still have data in its volumes. It goes only if its pin keeps a fix from it.
- *   Without a pin, its next container gets the fix.
+ *   Without a pin, its next container gets the fix. An emptyDir outlasts a crash, but not the pod.
  */
 export function mayReplaceDespite(
   harm: Harm,
   pod: Readonly<
-    Record<'isCrashing' | 'hasOutdatedPin' | 'hasNewTemplate' | 'isCanaryOfRelease', boolean>
+    Record<
+      'isCrashing' | 'hasOutdatedPin' | 'hasLocalData' | 'hasNewTemplate' | 'isCanaryOfRelease',
+      boolean
+    >
   >,
 ): boolean {
-  if (pod.isCrashing && pod.hasOutdatedPin) return true;
+  if (pod.isCrashing && pod.hasOutdatedPin && !pod.hasLocalData) return true;
   return (pod.hasNewTemplate || pod.isCanaryOfRelease) && harm !== 'OnDelete';
 }

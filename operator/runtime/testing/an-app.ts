@@ -41,6 +41,8 @@ type Options = {
   readonly kind?: 'DaemonSet' | 'StatefulSet' | 'Deployment';
   /** The only keys of `web` that the pods read. */
   readonly keysRead?: readonly string[];
+  /** More fields of the workload's model. */
+  readonly workload?: object;
 };
 
 export function createApp({
@@ -53,6 +55,7 @@ export function createApp({
   policyFields,
   kind = 'DaemonSet',
   keysRead,
+  workload,
 }: Options) {
   let now = NOW;
   let offer: Offer | undefined;
@@ -134,6 +137,7 @@ export function createApp({
         unavailable: Math.ceil(replicas / 4),
         minReadyMs: 0,
         stuck: null,
+        ...workload,
       }),
       shapeOf: () => readConfigShape({ spec }, annotations),
       classOf() {},
