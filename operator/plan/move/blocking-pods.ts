@@ -8,6 +8,7 @@ import type { Owner, TargetPod, Template } from '../../../lib/model/situation.ts
 import {
   byOwner,
   hasLostReadiness,
+  isCrashing,
   isDown,
   isFailing,
   isPinnedTo,
@@ -28,8 +29,15 @@ export function isBlockedByOneOf(view: View, owner: Owner, pods: readonly Target
 /** Counts the missing pods that will not be created until one of `pods` is replaced. */
 export function countBlockedBy(view: View, pods: readonly TargetPod[]): number {
   return view.owners
-    .filter((owner) => owner.missing > 0 && isBlockedByOneOf(view, owner, pods))
+    .filter(({ missing }) => missing > 0)
+    .filter((owner) => isBlockedByOneOf(view, owner, pods) || isQuotaUsedBy(owner, pods))
     .reduce((sum, { missing }) => sum + missing, 0);
+}
+
+/** The quota refuses the owner's missing pods, while one of `pods` uses it only to crash. */
+export function isQuotaUsedBy({ name, stuck }: Owner, pods: readonly TargetPod[]): boolean {
+  const isFull = stuck?.includes('exceeded quota') === true;
+  return isFull && pods.some((pod) => pod.owner === name && isCrashing(pod));
 }
 
 /**

@@ -19,6 +19,7 @@ import {
   runsStable,
 } from '../pods/index.ts';
 import type { Snapshot } from '../state/index.ts';
+import { isQuotaUsedBy } from './blocking-pods.ts';
 
 /**
  * `snapshot` has only the pods of `owner`. `due` are those that have to be replaced, and `deleted`
@@ -57,7 +58,7 @@ export function nextUnhealthy(
   if (isCandidateServing && areAllCrashing) return unhealthy;
 
   const atOnce = Math.max(1, maxUnavailablePods(snapshot, owner));
-  const starting = owner.missing + awaited.length;
+  const starting = (isQuotaUsedBy(owner, unhealthy) ? 0 : owner.missing) + awaited.length;
   return unhealthy.slice(0, Math.max(0, atOnce - starting));
 }
 

@@ -14,6 +14,7 @@ import type { Millis, Revision, TargetPod } from '../../../lib/model/situation.t
 import { listHolds } from '../holds/index.ts';
 import {
   countMissing,
+  isCrashing,
   isDown,
   isFailing,
   isPinnedTo,
@@ -26,6 +27,7 @@ import {
   unpinnedSince,
 } from '../pods/index.ts';
 import {
+  changesOnlySecrets,
   currentRestart,
   isActive,
   lastFailure,
@@ -134,12 +136,18 @@ export function podsToRecover(view: View): readonly TargetPod[] {
   const live = liveRevision(view.source);
   const lacksEdit = (pod: TargetPod) =>
     pod.managed && pod.pin?.blocked === null && !isPinnedTo(pod, live) && !readsAllOf(pod, live);
+  // An untested edit of a ConfigMap could make an outage of a pod that is only unready.
+  const mayCureUnready = live === view.stable || changesOnlySecrets(view, live);
   const failing = pods
     .filter((pod) => lacksEdit(pod) && isFailing(pod, view) && !wasJustCreatedInWave(view, pod))
+    .filter((pod) => mayCureUnready || isCrashing(pod))
     .toSorted((a, b) => (a.ordinal ?? 0) - (b.ordinal ?? 0));
   // The edit may be no cure. So one pod goes first, and the others only while successors serve.
-  if (!successors.every(isServing) || countMissing(view) > countBlockedBy(view, failing)) return [];
-  return successors.length === 0 ? failing.slice(0, 1) : failing;
+  // A pod that finds no node says nothing about the edit.
+  const tried = successors.filter(({ pin }) => pin?.trouble?.cause !== 'outside');
+  const awaitsPod = countMissing(view) > countBlockedBy(view, failing);
+  if (awaitsPod || !tried.every(isServing)) return [];
+  return tried.length === 0 ? failing.slice(0, 1) : failing;
 }
 
 /** The sources' edit is neither refused nor held, and no later wave needs an approval for it. */
