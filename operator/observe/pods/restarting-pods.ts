@@ -116,10 +116,7 @@ export function restartingPod(pod: Pod, input: PodInput): ReplacedPod {
       startupMs,
       firstReadyAt,
       readyAt,
-      blocked:
-        workload === undefined
-          ? null
-          : (whyKeepsSidecar(pod, workload, input) ?? whyBlocked(pod, workload, fitting.on, input)),
+      blocked: workload === undefined ? null : whyBlocked(pod, workload, fitting.on, input),
       unreplaced: input.unreplaced.get(pod.uid) ?? null,
       trouble: convertTrouble(pod),
     },
@@ -427,20 +424,23 @@ function saySidecarInTemplate({ hasSidecar, owner }: Workload): string | null {
 }
 
 /** With `handle.restart`, no edit would reach a successor that has the same sidecar again. */
-function whyKeepsSidecar(pod: Pod, workload: Workload, input: PodInput): string | null {
-  if (!input.isRestartOnly || !workload.hasSidecar) return null;
+function keepsItsSidecar(pod: Pod, workload: Workload, input: PodInput): boolean {
+  if (!input.isRestartOnly || !workload.hasSidecar) return false;
   const { hasStable } = indexReferences(pod.refersTo ?? []);
-  const isLeftToSidecar = input.contents.some(({ sources }) => sources.some(hasStable));
-  return isLeftToSidecar ? saySidecarInTemplate(workload) : null;
+  return input.contents.some(({ sources }) => sources.some(hasStable));
+}
+
+function isInTrouble({ readySince, trouble, lostAt }: Pod): boolean {
+  return readySince === undefined && trouble !== undefined && lostAt === undefined;
 }
 
 /** Why the operator must not replace the pod, or null if it may. */
 function whyBlocked(pod: Pod, workload: Workload, on: Pin['on'], input: PodInput): string | null {
   const { harm, newestTemplateOf, canaryTemplates, candidate, stable } = input;
+  if (keepsItsSidecar(pod, workload, input)) return saySidecarInTemplate(workload);
   if (harm == null) return sayPendingRelease(pod, workload, newestTemplateOf);
   const hasNewTemplate = templateOfPod(pod) !== newestTemplateOf(workload.owner.key);
-  const isCrashing =
-    pod.readySince === undefined && pod.trouble !== undefined && pod.lostAt === undefined;
+  const isCrashing = isInTrouble(pod);
   const lacksRevision = pod.slot !== undefined && on?.includes(candidate ?? stable ?? '') === false;
   const hasOutdatedPin = lacksRevision || input.lackingLiveEdit?.has(pod.uid) === true;
   // After the restart, a pod may only go back from failed content. A later edit asks for nothing.
