@@ -34,9 +34,13 @@ export function countBlockedBy(view: View, pods: readonly TargetPod[]): number {
     .reduce((sum, { missing }) => sum + missing, 0);
 }
 
-/** The quota refuses the owner's missing pods, while one of `pods` uses it only to crash. */
-export function isQuotaUsedBy({ name, stuck }: Owner, pods: readonly TargetPod[]): boolean {
-  const isFull = stuck?.includes('exceeded quota') === true;
+/**
+ * The quota refuses the owner's missing pods, while one of `pods` uses it only to crash. It may
+ * refuse the successors too, so this ends when half of the pods are missing.
+ */
+export function isQuotaUsedBy(owner: Owner, pods: readonly TargetPod[]): boolean {
+  const { name, stuck, missing, wanted } = owner;
+  const isFull = stuck?.includes('exceeded quota') === true && 2 * missing < wanted;
   return isFull && pods.some((pod) => pod.owner === name && isCrashing(pod));
 }
 

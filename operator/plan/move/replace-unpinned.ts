@@ -147,7 +147,9 @@ export function podsToRecover(view: View): readonly TargetPod[] {
   const tried = successors.filter(({ pin }) => pin?.trouble?.cause !== 'outside');
   const awaitsPod = countMissing(view) > countBlockedBy(view, failing);
   if (awaitsPod || !tried.every(isServing)) return [];
-  return tried.length === 0 ? failing.slice(0, 1) : failing;
+  if (tried.length > 0) return failing;
+  // Of two such pods, one may be the successor of the first pod.
+  return successors.length > 1 ? [] : failing.slice(0, 1);
 }
 
 /** The sources' edit is neither refused nor held, and no later wave needs an approval for it. */
