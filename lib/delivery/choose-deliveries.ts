@@ -62,6 +62,8 @@ export type DeliveryInput = {
   readonly tooFast?: readonly string[];
   /** The annotation `fleetreload.dev/delivery` of the Namespace. */
   readonly namespaceDelivery?: string | undefined;
+  /** The namespace's LimitRanges allow a container less memory than the sidecar needs. */
+  readonly lacksMemory?: boolean | undefined;
   /** The harm of another workload of the same policy. */
   readonly sharedHarm?: Harm;
   /** Set if a person wrote the policy. `listed` is null if that policy names no sources. */
@@ -209,7 +211,13 @@ function chooseForSource(use: SourceUse, facts: Facts): Choice {
     choice.delivery === 'NextStart' && !['Annotated', 'InvalidAnnotation'].includes(choice.reason);
   if (waitsUnasked && use.source.startsWith('Secret/'))
     return { delivery: 'Live', reason: 'SecretAtStart' };
-  const obstacle = needsSidecar(choice) ? findObstacle(use, facts) : null;
+  return needsSidecar(choice) ? avoidObstacle(choice, use, facts) : choice;
+}
+
+function avoidObstacle(choice: Choice, use: SourceUse, facts: Facts): Choice {
+  // Without Auto the choice stands, and the status asks for a higher maximum.
+  const byMemory = choice.reason === 'Auto' && facts.lacksMemory ? 'SidecarMemory' : null;
+  const obstacle = findObstacle(use, facts) ?? byMemory;
   if (obstacle === null) return choice;
   // Without Fleet Reload, an edit would not restart this app. Only Auto has allowed that.
   return { delivery: choice.reason === 'Auto' ? 'Restart' : 'Live', reason: obstacle };

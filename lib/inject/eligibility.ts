@@ -37,7 +37,7 @@ import {
 } from './filled-volumes.ts';
 import { appsOf } from './identity.ts';
 import { filledVariable, type InjectionInput, ownVolumes } from './sidecar-container.ts';
-import { LEAST_MEMORY_MIB } from './sidecar-resources.ts';
+import { LEAST_MEMORY_MIB, lacksMemory } from './sidecar-resources.ts';
 
 /** Returns the first reason why the pod cannot get the sidecar, with a remedy, or else null. */
 export function checkEligibility(input: InjectionInput): string | null {
@@ -68,9 +68,8 @@ function checkNode({ pod: { spec } }: InjectionInput): string | null {
 }
 
 function checkMemory({ bounds, found }: InjectionInput): string | null {
-  const { max = Infinity } = bounds.memory ?? {};
-  if (max >= LEAST_MEMORY_MIB || found.kind === 'injected') return null;
-  return `a LimitRange allows a container only ${max}Mi of memory, and the sidecar needs at least ${LEAST_MEMORY_MIB}Mi: raise that maximum`;
+  if (!lacksMemory(bounds) || found.kind === 'injected') return null;
+  return `a LimitRange allows a container only ${bounds.memory?.max}Mi of memory, and the sidecar needs at least ${LEAST_MEMORY_MIB}Mi: raise that maximum`;
 }
 
 /** The sidecar and its volumes have fixed names, so nobody else may use these names. */

@@ -13,6 +13,10 @@ const PROGRAM_MIB = 80;
 /** The sidecar and its startup probe together reach 29 MiB, with one small file. */
 export const LEAST_MEMORY_MIB = 40;
 
+export function lacksMemory({ memory }: ContainerBounds): boolean {
+  return (memory?.max ?? Infinity) < LEAST_MEMORY_MIB;
+}
+
 /** The CPU limit, in millicores. The sidecar needs far less. */
 const CPU_LIMIT_MILLICORES = 200;
 

@@ -33,6 +33,7 @@ export const SIDECAR_OBSTACLES = {
   SidecarWindows: 'the sidecar does not run on Windows',
   SidecarGvisor: 'the sidecar does not start in gVisor',
   SidecarDns: 'the sidecar cannot find the operator with this dnsPolicy',
+  SidecarMemory: 'a LimitRange allows less memory than the sidecar needs',
   SidecarProjection: 'the sidecar cannot fill a projected volume that has other content, too',
   SidecarVolumeField: 'the volume has a field that the sidecar does not know',
   SidecarReadOnce:

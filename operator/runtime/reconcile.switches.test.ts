@@ -166,6 +166,22 @@ test('handle.restart replaces no pod whose successor would have the sidecar agai
   assert.match(app.status()?.message ?? '', /has the sidecar in its own template: remove it there/);
 });
 
+for (const [max, expected] of [
+  [24, ['Restart', 'SidecarMemory']],
+  [40, ['Reload', 'Auto']],
+] as const)
+  test(`Auto chooses ${expected[0]} if a LimitRange allows ${max} MiB`, async () => {
+    const { context, annotations, spec } = createApp({ container: NGINX });
+    annotations[DELIVERY_ANNOTATION] = 'Auto';
+    Object.assign(context, { limitRanges: { list: () => [{ bounds: { memory: { max } } }] } });
+    const metadata = { ...REVERTED.metadata, labels: { [GENERATED_LABEL]: 'web' } };
+    const deliveries = await deliveriesOfPolicy({ ...REVERTED, metadata, spec }, context);
+    assert.deepEqual(
+      deliveries?.sources.flatMap(({ delivery, reason }) => [delivery, reason]),
+      expected,
+    );
+  });
+
 type App = ReturnType<typeof createApp>;
 
 /** The first three pods have the sidecar in place of their pin. */

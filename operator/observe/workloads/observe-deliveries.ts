@@ -25,6 +25,7 @@ import {
   isGenerated,
   takesNoPods,
 } from '../../../lib/inject/claim.ts';
+import { lacksMemory } from '../../../lib/inject/sidecar-resources.ts';
 import type { Harm } from '../../../lib/model/delivery.ts';
 import { readNames } from '../../../lib/model/source-table.ts';
 import { findBans } from '../../../lib/policy/binding-bans.ts';
@@ -34,6 +35,7 @@ import { isInRollout } from '../../../lib/policy/protection.ts';
 import { policiesIn } from '../../../lib/policy/read-policy.ts';
 import { sourceFor } from '../../../lib/sources/names.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import { joinBounds } from '../../../lib/workloads/namespace-limits.ts';
 import { isOtherOwner } from '../../../lib/workloads/pod-owner.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import { matchesNodeLabels, type Selectable, selects } from '../../../lib/workloads/selector.ts';
@@ -46,7 +48,7 @@ import { type Discovery, listStableSources } from '../sources/discover.ts';
 
 export type DeliveryContext = Pick<
   ObserveContext,
-  'workloadOf' | 'shapeOf' | 'classOf' | 'bindingClassIn' | 'deliveryIn'
+  'workloadOf' | 'shapeOf' | 'classOf' | 'bindingClassIn' | 'deliveryIn' | 'limitRanges'
 > & {
   readonly discovery: Pick<Discovery, 'stateOf'>;
   /** The labels of each node. An operator that is limited to some namespaces sees no nodes. */
@@ -200,6 +202,7 @@ async function collectInput(
     categories: sourceStates,
     liveBan,
     namespaceDelivery: context.deliveryIn(namespace),
+    lacksMemory: lacksMemory(joinBounds(context.limitRanges.list(namespace))),
     tooFast: policy === undefined ? [] : listTooFast(policy),
   };
 }
