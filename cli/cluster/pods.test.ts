@@ -60,6 +60,24 @@ test('each pod that restarts in waves is shown with its pinned revision', async 
   );
 });
 
+test('a leftover pin or sidecar is not shown as the empty revision, or as live', async () => {
+  const withSidecar = aPod('web-2', 'web');
+  const sidecar = { name: 'fleet-reload', volumeMounts: [{ mountPath: '/fleet/config' }] };
+  Object.assign(withSidecar.spec, { initContainers: [sidecar] });
+  const items = [aPod('web-1', `web-${OLD}`, { 'fleetreload.dev/slot': 'a' }), withSidecar];
+  const kube = { list: async () => ({ metadata: {}, items }) } as unknown as Kube;
+  const live = { stableRevision: STABLE, revisions: [{ name: STABLE, sources: [] }] };
+  const policy = aPolicy(live, 'web', { sources: [], handle: { restart: {} } });
+  const pods = await observePods({ kube, namespace: 'shop' } as never, policy);
+  assert.deepEqual(
+    pods.map(({ report }) => !(report instanceof Problem) && report?.running),
+    [
+      { revision: '', proof: 'Booted' },
+      { revision: '', proof: 'has a leftover sidecar' },
+    ],
+  );
+});
+
 for (const [state, failure, why] of [
   [
     { waiting: { reason: 'CrashLoopBackOff' } },

@@ -209,7 +209,7 @@ export function managedBy(policy: ReloadPolicy): (pod: Pod) => boolean {
  * without `slot` has no pin.
  */
 function reportFromPin(
-  { slot, refersTo = [], bornAt }: Pod,
+  { slot, refersTo = [], bornAt, managed }: Pod,
   { status = {} }: ReloadPolicy,
   isOfRollout = true,
 ): PodReport {
@@ -223,11 +223,13 @@ function reportFromPin(
       return !isCopyOfSource || object === pinnedName(name, digest);
     });
   const runsRevision = (revision: string | undefined) =>
-    revisions.find(({ name }) => name === revision)?.sources.every(refersOnlyTo);
+    revisions.some(
+      ({ name, sources }) => name === revision && sources.length > 0 && sources.every(refersOnlyTo),
+    );
   const revision = [candidateRevision, stableRevision].find(runsRevision) ?? '';
   const running =
     slot === undefined
-      ? { revision: '', proof: 'reads the live objects' }
+      ? { revision: '', proof: managed ? 'has a leftover sidecar' : 'reads the live objects' }
       : { revision, proof: 'Booted' };
   const runsCandidate =
     slot !== undefined && revision !== '' && revision === candidateRevision && isOfRollout;
