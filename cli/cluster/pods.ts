@@ -9,7 +9,7 @@ import { alwaysReplacesPods, sidecarOf } from '../../lib/inject/claim.ts';
 import { type Kube, PODS, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
-import { isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
+import { isPin, isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { SIDECAR_CONTAINER } from '../../lib/workloads/pod-marks.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/workloads/pods.ts';
@@ -222,10 +222,11 @@ function reportFromPin(
       const isCopyOfSource = ref.startsWith(`${kind}/`) && isPinOf(name, object);
       return !isCopyOfSource || object === pinnedName(name, digest);
     });
+  // A leftover pin does not fit the revision of a policy that no longer follows any source.
+  const fits = (sources: (typeof revisions)[number]['sources']) =>
+    sources.length === 0 ? !refersTo.some(isPin) : sources.every(refersOnlyTo);
   const runsRevision = (revision: string | undefined) =>
-    revisions.some(
-      ({ name, sources }) => name === revision && sources.length > 0 && sources.every(refersOnlyTo),
-    );
+    revisions.some(({ name, sources }) => name === revision && fits(sources));
   const revision = [candidateRevision, stableRevision].find(runsRevision) ?? '';
   const running =
     slot === undefined

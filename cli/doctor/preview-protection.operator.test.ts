@@ -175,6 +175,7 @@ async function askOperator(raw: NamedWorkload, secret: object | null, fields: ob
     classOf() {},
     bindingClassIn: () => null,
     deliveryIn: () => undefined,
+    limitRanges: { list: () => [] },
     discovery: createDiscovery({ get: async () => secret as never }, () => '1', SEES_ALL),
     policies: { get: () => entry, list: () => [entry] },
     pods: { list: () => selected },
