@@ -204,6 +204,21 @@ test('the hold of a release does not expire while its canary fails in an outage'
   assert.deepEqual(isMoving(), [false], timeline(fake));
 });
 
+for (const [what, policy, isMoving] of [
+  ['bakes', { waves }, true],
+  ['awaits an approval', { waves: waves.map((it, i) => ({ ...it, approval: i > 0 })) }, false],
+] as const)
+  test(`without the webhook, Kubernetes ${isMoving ? 'may' : 'may not'} finish a release that ${what}`, async () => {
+    const fake = await aRestartingCluster(4, 'good 1', 'Deployment', policy);
+    fake.text = 'good 2';
+    fake.release('v2');
+    await fake.runs(isMoving ? 20 : 300);
+    fake.isWebhookAway = true;
+    await fake.runs(1);
+    const fences = fake.last?.fencedTemplates?.map((it) => it.isMoving);
+    assert.deepEqual(fences, [isMoving], timeline(fake));
+  });
+
 for (const onFailure of ['Rollback', 'Pause'] as const)
   test(`the progress names the failed canary, with onFailure: ${onFailure}`, async () => {
     const fake = await aRestartingCluster(3, 'good 1', 'StatefulSet', { waves, onFailure });

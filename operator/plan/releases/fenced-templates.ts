@@ -22,8 +22,10 @@ export function findFencedTemplates(
   progress: Progress,
 ): NonNullable<Plan['fencedTemplates']> {
   const { reasons } = progress;
-  // `PodsWait` also reports that our own deletes are refused. The controller's may be allowed.
-  const phase = phaseOf(reasons.filter(({ reason }) => reason !== 'PodsWait'));
+  // These stop only our own replacements. The controller's deletes may be allowed, and its pods
+  // read the edit without a pin.
+  const stopsOnlyUs = ['PodsWait', 'WebhookDown'];
+  const phase = phaseOf(reasons.filter(({ reason }) => !stopsOnlyUs.includes(reason)));
   const hasFailedPod = answers.some(({ answer }) => answer.kind === 'failed');
   // The verdict also covers the holds that the message does not show. But it is about the sources,
   // so a template without an edit is held only by the reasons.
