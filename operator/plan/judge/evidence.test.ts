@@ -204,20 +204,32 @@ test('the hold of a release does not expire while its canary fails in an outage'
   assert.deepEqual(isMoving(), [false], timeline(fake));
 });
 
-for (const [what, policy, isMoving] of [
-  ['bakes', { waves }, true],
-  ['awaits an approval', { waves: waves.map((it, i) => ({ ...it, approval: i > 0 })) }, false],
+for (const [what, isMoving] of [
+  ['bakes', true],
+  ['awaits an approval', false],
+  ['is frozen, and has got a pod without a pin', false],
 ] as const)
-  test(`without the webhook, Kubernetes ${isMoving ? 'may' : 'may not'} finish a release that ${what}`, async () => {
-    const fake = await aRestartingCluster(4, 'good 1', 'Deployment', policy);
-    fake.text = 'good 2';
-    fake.release('v2');
-    await fake.runs(isMoving ? 20 : 300);
-    fake.isWebhookAway = true;
-    await fake.runs(1);
-    const fences = fake.last?.fencedTemplates?.map((it) => it.isMoving);
-    assert.deepEqual(fences, [isMoving], timeline(fake));
-  });
+  for (const text of ['good 1', 'good 2'])
+    test(`without the webhook, Kubernetes ${isMoving ? 'may' : 'may not'} finish a release with ${text} that ${what}`, async () => {
+      const approval = what === 'awaits an approval';
+      const fake = await aRestartingCluster(4, 'good 1', 'Deployment', {
+        releases: 'All',
+        waves: waves.map((it, i) => ({ ...it, approval: approval && i > 0 })),
+      });
+      fake.text = text;
+      fake.release('v2');
+      await fake.runs(approval ? 300 : 15);
+      if (what.startsWith('is frozen')) {
+        fake.freeze = 'a sale';
+        await fake.runs(1);
+        fake.change(fake.pods[0]?.uid ?? '', { terminating: true, phase: 'ended' });
+      }
+      fake.cluster.webhook = 'unreachable';
+      fake.isWebhookAway = true;
+      await fake.runs(4);
+      const fences = fake.last?.fencedTemplates?.map((it) => it.isMoving);
+      assert.deepEqual(fences, [isMoving], timeline(fake));
+    });
 
 for (const onFailure of ['Rollback', 'Pause'] as const)
   test(`the progress names the failed canary, with onFailure: ${onFailure}`, async () => {

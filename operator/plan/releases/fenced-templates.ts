@@ -2,7 +2,7 @@
 
 import { judgeNextRevision } from '../../../lib/model/progress.ts';
 import { phaseOf, traitsOf } from '../../../lib/model/reasons.ts';
-import type { Plan, Progress } from '../../../lib/model/situation.ts';
+import type { Plan, Progress, Reason } from '../../../lib/model/situation.ts';
 import type { Snapshot, View } from '../state/index.ts';
 import { hasTemplateFailed, isUnbounded } from './release-stages.ts';
 
@@ -20,6 +20,7 @@ export function findUntriedTemplates({ releases }: Snapshot): readonly string[] 
 export function findFencedTemplates(
   { releases, rollout, answers }: View,
   progress: Progress,
+  holds: readonly Reason[],
 ): NonNullable<Plan['fencedTemplates']> {
   const { reasons } = progress;
   // These stop only our own replacements. The controller's deletes may be allowed, and its pods
@@ -27,10 +28,10 @@ export function findFencedTemplates(
   const stopsOnlyUs = ['PodsWait', 'WebhookDown'];
   const phase = phaseOf(reasons.filter(({ reason }) => !stopsOnlyUs.includes(reason)));
   const hasFailedPod = answers.some(({ answer }) => answer.kind === 'failed');
-  // The verdict also covers the holds that the message does not show. But it is about the sources,
-  // so a template without an edit is held only by the reasons.
+  // The verdict is about the sources, so a template without an edit is held only by its rollout.
   const isHeld =
-    judgeNextRevision(progress) === 'held' || reasons.some((it) => traitsOf(it)?.live === 'held');
+    judgeNextRevision(progress) === 'held' ||
+    [...reasons, ...holds].some((it) => traitsOf(it)?.live === 'held');
   const isStopped = phase === 'Paused' || phase === 'Degraded' || hasFailedPod || isHeld;
   return releases
     .filter((release) => !isUnbounded(release, rollout))

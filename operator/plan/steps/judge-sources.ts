@@ -79,7 +79,13 @@ export function listHoldingReasons(snapshot: Snapshot): readonly Reason[] {
   // Without a revision, as while a source is missing, the sources may still have the candidate.
   const isRollingOut = isActive(rollout) && (revision ?? candidate) === candidate;
   if (!isRollingOut) return listStartHolds(snapshot).flatMap(({ reasons }) => reasons);
+  return listRolloutHolds(snapshot);
+}
 
+/** The reasons of all holds on the active rollout, also those that the message does not show. */
+export function listRolloutHolds(snapshot: Snapshot): readonly Reason[] {
+  const { rollout } = snapshot;
+  if (!isActive(rollout)) return [];
   const holds = listHolds(snapshot).flatMap(({ reasons }) => reasons);
   // A wave that is held, for example by full nodes, does not ask for its approval yet.
   const mayHideApproval = holds.length > 0 && !isLastWave(rollout);

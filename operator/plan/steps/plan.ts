@@ -66,7 +66,12 @@ import { followFirstStart, trialTimes } from './first-start.ts';
 import { recordForFleet } from './fleet-record.ts';
 import { followsHandleAt } from './follow-handle.ts';
 import { followTarget, interruptsRollbackAt } from './follow-target.ts';
-import { judgeHiddenEdit, listHoldingReasons, withLiveVerdict } from './judge-sources.ts';
+import {
+  judgeHiddenEdit,
+  listHoldingReasons,
+  listRolloutHolds,
+  withLiveVerdict,
+} from './judge-sources.ts';
 import { adoptForNewWorkload } from './new-workload.ts';
 import { observeEdits } from './observe-edits.ts';
 import { recordStarts, startTimes } from './record-starts.ts';
@@ -136,7 +141,7 @@ export function plan(situation: Situation): Plan {
     measure: planMeasurement(view, assignments),
     baseline: planBaseline(view),
     gates,
-    fencedTemplates: findFencedTemplates(view, progress),
+    fencedTemplates: findFencedTemplates(view, progress, listRolloutHolds(view)),
     untriedTemplates: findUntriedTemplates(view),
     isRenewalStopped:
       (isRenewal(view) || renewsCandidate(view)) && currentStop(view, CAUSES.Renewal) !== null,
