@@ -35,8 +35,8 @@ export function countBlockedBy(view: View, pods: readonly TargetPod[]): number {
 }
 
 /**
- * The quota refuses the owner's missing pods, while one of `pods` uses it only to crash. It may
- * refuse the successors too, so this ends when half of the pods are missing.
+ * The ResourceQuota is full, and one of `pods` is crashing. Deleting that pod frees some quota. The
+ * quota may refuse its successor too, so the answer is false once half of the pods are missing.
  */
 export function isQuotaUsedBy(owner: Owner, pods: readonly TargetPod[]): boolean {
   const { name, stuck, missing, wanted } = owner;

@@ -136,7 +136,7 @@ export function podsToRecover(view: View): readonly TargetPod[] {
   const live = liveRevision(view.source);
   const lacksEdit = (pod: TargetPod) =>
     pod.managed && pod.pin?.blocked === null && !isPinnedTo(pod, live) && !readsAllOf(pod, live);
-  // An untested edit of a ConfigMap could make an outage of a pod that is only unready.
+  // A pod that is only unready may recover. Its successor could crash on an untested ConfigMap.
   const mayCureUnready = live === view.stable || changesOnlySecrets(view, live);
   const failing = pods
     .filter((pod) => lacksEdit(pod) && isFailing(pod, view) && !wasJustCreatedInWave(view, pod))
@@ -148,7 +148,7 @@ export function podsToRecover(view: View): readonly TargetPod[] {
   const awaitsPod = countMissing(view) > countBlockedBy(view, failing);
   if (awaitsPod || !tried.every(isServing)) return [];
   if (tried.length > 0) return failing;
-  // Of two such pods, one may be the successor of the first pod.
+  // All successors are Pending. If there are two, we may have replaced a pod already, so we wait.
   return successors.length > 1 ? [] : failing.slice(0, 1);
 }
 

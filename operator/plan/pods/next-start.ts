@@ -53,7 +53,8 @@ export function mayAwaitPerson(snapshot: Snapshot, pod: TargetPod): boolean {
  * Whether we may replace a pod despite the harm. `pin.blocked` carries the answer to the plan.
  * - A new template is the owner's own request for a restart. Its canary may go back, too.
  * - A crashing pod may still have data in its volumes. It goes only if its pin keeps a fix from it.
- *   Without a pin, its next container gets the fix. An emptyDir outlasts a crash, but not the pod.
+ *   Without a pin, its next container gets the fix.
+ * - A crashing pod with data in an emptyDir stays, because deleting the pod deletes that data.
  */
 export function mayReplaceDespite(
   harm: Harm,

@@ -23,8 +23,8 @@ export function findFencedTemplates(
   holds: readonly Reason[],
 ): NonNullable<Plan['fencedTemplates']> {
   const { reasons } = progress;
-  // These stop only our own replacements. The controller's deletes may be allowed, and its pods
-  // read the edit without a pin.
+  // These reasons stop only our own replacements. The workload's controller can still finish the
+  // release: its deletes may be allowed, and its new pods need no pin to read the edit.
   const stopsOnlyUs = ['PodsWait', 'WebhookDown'];
   const phase = phaseOf(reasons.filter(({ reason }) => !stopsOnlyUs.includes(reason)));
   const hasFailedPod = answers.some(({ answer }) => answer.kind === 'failed');
