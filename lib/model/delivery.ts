@@ -27,7 +27,7 @@ export const HARMS = {
 } as const;
 export type Harm = keyof typeof HARMS;
 
-/** What keeps the sidecar from delivering a source. The source is then Live, or Restart with Auto. */
+/** Why the sidecar cannot deliver a source. The source is then Live, or Restart with Auto. */
 export const SIDECAR_OBSTACLES = {
   SidecarHostPid: 'the sidecar cannot be added to a pod with hostPID',
   SidecarWindows: 'the sidecar does not run on Windows',
