@@ -62,8 +62,8 @@ export type DeliveryInput = {
   readonly tooFast?: readonly string[];
   /** The annotation `fleetreload.dev/delivery` of the Namespace. */
   readonly namespaceDelivery?: string | undefined;
-  /** The namespace's LimitRanges allow a container less memory than the sidecar needs. */
-  readonly lacksMemory?: boolean | undefined;
+  /** What keeps the sidecar out of the pods, although their template allows it. */
+  readonly clusterObstacle?: 'SidecarMemory' | 'SidecarFailed' | null;
   /** The harm of another workload of the same policy. */
   readonly sharedHarm?: Harm;
   /** Set if a person wrote the policy. `listed` is null if that policy names no sources. */
@@ -215,9 +215,9 @@ function chooseForSource(use: SourceUse, facts: Facts): Choice {
 }
 
 function avoidObstacle(choice: Choice, use: SourceUse, facts: Facts): Choice {
-  // Without Auto the choice stands, and the status asks for a higher maximum.
-  const byMemory = choice.reason === 'Auto' && facts.lacksMemory ? 'SidecarMemory' : null;
-  const obstacle = findObstacle(use, facts) ?? byMemory;
+  // Without Auto the choice stands, and the status says why the pods have no sidecar.
+  const byCluster = choice.reason === 'Auto' ? facts.clusterObstacle : null;
+  const obstacle = findObstacle(use, facts) ?? byCluster ?? null;
   if (obstacle === null) return choice;
   // Without Fleet Reload, an edit would not restart this app. Only Auto has allowed that.
   return { delivery: choice.reason === 'Auto' ? 'Restart' : 'Live', reason: obstacle };

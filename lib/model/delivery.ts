@@ -34,6 +34,7 @@ export const SIDECAR_OBSTACLES = {
   SidecarGvisor: 'the sidecar does not start in gVisor',
   SidecarDns: 'the sidecar cannot find the operator with this dnsPolicy',
   SidecarMemory: 'a LimitRange allows less memory than the sidecar needs',
+  SidecarFailed: 'its pods did not start with the sidecar, and did start without it',
   SidecarProjection: 'the sidecar cannot fill a projected volume that has other content, too',
   SidecarVolumeField: 'the volume has a field that the sidecar does not know',
   SidecarReadOnce:

@@ -182,6 +182,33 @@ for (const [max, expected] of [
     );
   });
 
+const exempted = (verdict: string, cause: string) => ({
+  memory: { exemptions: [{ template: 'web-1', handle: 'a', at: 0, message: '', verdict, cause }] },
+});
+const FELL_BACK = {
+  deliveries: [{ kind: 'ConfigMap', name: 'web', delivery: 'Restart', reason: 'SidecarFailed' }],
+};
+
+for (const [when, choice, status, expected] of [
+  ['the app starts only without it', 'Auto', exempted('Proved', 'NotStarted'), 'Restart'],
+  ['the API server refuses it', 'Auto', exempted('Proved', 'Refused'), 'Restart'],
+  ['that has happened before', 'Auto', FELL_BACK, 'Restart'],
+  ['it is only suspected', 'Auto', exempted('Trying', 'NotStarted'), 'Reload'],
+  ['the app fails without it, too', 'Auto', exempted('Cleared', 'NotStarted'), 'Reload'],
+  ['the registry is down', 'Auto', exempted('Proved', 'NoImage'), 'Reload'],
+  ['the app starts only without it', 'Watch', exempted('Proved', 'NotStarted'), 'Watch'],
+] as const)
+  test(`the sidecar: ${choice} chooses ${expected} if ${when}`, async () => {
+    const { context, annotations, spec } = createApp({ container: NGINX });
+    annotations[DELIVERY_ANNOTATION] = choice;
+    const metadata = { ...REVERTED.metadata, labels: { [GENERATED_LABEL]: 'web' } };
+    const { parsed } = await generateFields(status === FELL_BACK ? 'Restart' : choice, false);
+    const policy = { ...REVERTED, metadata, spec: { ...spec, ...parsed }, status };
+    const deliveries = await deliveriesOfPolicy(policy, context);
+    assert.equal(deliveries?.sources[0]?.delivery, expected);
+    assert.equal(deliveries.sources[0].reason === 'SidecarFailed', expected === 'Restart');
+  });
+
 type App = ReturnType<typeof createApp>;
 
 /** The first three pods have the sidecar in place of their pin. */
