@@ -273,7 +273,7 @@ export const ADVICE_ON_PODS: Readonly<
   SidecarMissing:
     'The kubelet delivers edits to these pods. Restart them when it is safe, so that they get the sidecar.',
   StartedBeforeEdit:
-    'You have chosen `NextStart`, and the pods started before the last edit of that source. Restart them when that is safe.',
+    'The pods started before the last edit of a source. You have chosen `NextStart` for that source, or your policy does not roll it out. Restart them when that is safe.',
   RestartNeeded:
     'Pods lack the edit, and only a restart brings it to them. The [verdict](#verdicts) says why, and the message ends with the command. `Ready` stays `True`, so that Helm, Flux and Argo CD go on, unless a written policy has a handle that reloads. `kubectl reload wait` exits with 8.',
   Loading:

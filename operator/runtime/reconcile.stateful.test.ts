@@ -28,13 +28,14 @@ test('a pod with a leftover pin keeps no edit from the pods with a sidecar', asy
 });
 
 /** The pods also take the key `password` of the Secret `db` as a variable. */
-async function createWithPassword() {
+async function createWithPassword(options: object = {}) {
   const env = [{ name: 'PASSWORD', valueFrom: { secretKeyRef: { name: 'db', key: 'password' } } }];
   const app = createSidecarApp('StatefulSet', r1, {
     labels,
     spec: { containers: [{ ...container, env }], volumes },
     policyFields: { handle: { fileWatch: {} } },
     podFields: () => ({ startsOn: ['Secret/db'], keysRead: ['Secret/db/password'] }),
+    ...options,
   });
   let secret = { version: 1, writtenAt: 0, data: { password: 'first', other: 'a' } };
   Object.assign(app.context.discovery, { versionOf: () => `${secret.version}` });
@@ -70,6 +71,26 @@ test('the status names the pods that lack an edit of a variable, until they rest
   await app.run(10);
   assert.deepEqual(app.summarize(), ['Healthy', 'Started']);
 });
+
+test('a written policy names the pods that lack a variable of a source that it does not list', async () => {
+  const app = await createWithPassword({ labels: {} });
+  await app.write({ other: 'b' });
+  assert.deepEqual(app.summarize(), ['Healthy', 'Started']);
+  await app.write({ password: 'second' });
+  // The policy's author has left the Secret out, so Helm and Argo CD do not wait for it.
+  assert.deepEqual(app.summarize(), ['Healthy', 'OldVariable']);
+  app.deletePods();
+  await app.run(10);
+  assert.deepEqual(app.summarize(), ['Healthy', 'Started']);
+});
+
+for (const state of ['ignored', 'unseen'])
+  test(`a written policy does not follow an unlisted Secret that is ${state}`, async () => {
+    const app = await createWithPassword({ labels: {} });
+    Object.assign(app.context.discovery, { stateOf: async () => state });
+    await app.write({ password: 'second' });
+    assert.deepEqual(app.summarize(), ['Healthy', 'Started']);
+  });
 
 test('no pod lacks an edit of a key that it does not read, or one that was reverted', async () => {
   const app = await createWithPassword();

@@ -1,14 +1,18 @@
 /**
- * Follows the edits of Live sources, for plan/status/live-source-edits.ts:
+ * Follows the edits of sources that the pods read live, for plan/status/live-source-edits.ts:
  * - Running pods do not get an edit that they read only as they start, in variables or by subPath.
  * - No wave tries an edit of a mounted source. That is news, unless the user has chosen Live.
  */
 
 import { parseSourceKey, SOURCES_MAX } from '../../../crds/source.ts';
+import { isGenerated } from '../../../lib/inject/claim.ts';
 import { listStartupSources, type StartupSource } from '../../../lib/model/source-table.ts';
 import { sourceFor } from '../../../lib/sources/names.ts';
+import { isPin } from '../../../lib/sources/revisions.ts';
+import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import { shortHash } from '../../../lib/workloads/pod-marks.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
+import type { WorkloadId } from '../../../lib/workloads/workload-id.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { isTargetPod } from '../pods/selected-pods.ts';
 import { createKeyTest } from '../pods/startup-keys.ts';
@@ -21,12 +25,15 @@ type Context = Pick<ObserveContext, 'discovery' | 'revisions' | 'now'>;
 
 /** An object is read only if it has been written, or if the pods read other keys than before. */
 export async function observeStartupSources(
-  { policy, workloads, names }: Listed,
+  listed: Listed,
   context: Context,
 ): Promise<readonly StartupSource[]> {
-  const live = (workloads.deliveries?.sources ?? []).filter(
+  const { policy, workloads, names } = listed;
+  const chosen = (workloads.deliveries?.sources ?? []).filter(
     ({ delivery, reason }) => delivery === 'Live' && reason !== 'NotConfig' && reason !== 'Unseen',
   );
+  const leftOut = await listLeftOut(listed, context);
+  const live = [...chosen, ...leftOut.map((source) => ({ source, reason: 'Annotated' }))];
   const pods = live.length === 0 ? [] : workloads.selected.filter(isTargetPod);
   const found: StartupSource[] = [];
   for (const { source, reason } of live.slice(0, SOURCES_MAX)) {
@@ -44,6 +51,32 @@ export async function observeStartupSources(
     if (present !== undefined) found.push(present);
   }
   return found;
+}
+
+/** What the pods read as they start, although a written policy does not roll it out. */
+async function listLeftOut(
+  { policy, workloads, sources, names, found }: Listed,
+  { discovery }: Context,
+): Promise<readonly string[]> {
+  if (found !== null || isGenerated(policy)) return [];
+  const known = new Set([
+    ...sources.map(keyOfSource),
+    ...(workloads.deliveries?.sources ?? []).map(({ source }) => source),
+  ]);
+  const owners = new Map<string, WorkloadId>();
+  for (const { startsOn = [], addedSources, owner } of workloads.selected.filter(isTargetPod))
+    for (const source of startsOn)
+      if (owner !== null && !addedSources?.includes(source)) owners.set(source, owner);
+  const candidates = [...owners].filter(([it]) => !isPin(it) && !known.has(sourceFor(names, it)));
+
+  const leftOut: string[] = [];
+  for (const [source, owner] of candidates.slice(0, SOURCES_MAX)) {
+    const workload = workloads.workloadOf(owner.key);
+    // A read error must not hold the other sources.
+    const state = workload && (await discovery.stateOf(source, workload, false).catch(() => null));
+    if (state !== 'ignored' && state !== 'unseen') leftOut.push(source);
+  }
+  return leftOut;
 }
 
 const MOUNTED = { print: 'mounted', isRead: () => true };

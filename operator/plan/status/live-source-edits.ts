@@ -22,8 +22,9 @@ export function findOldVariable(pod: PodVitals, input: StatusInput): string | un
   return (edited.find(({ source }) => !hasChosenNextStart(source, input)) ?? edited[0])?.source;
 }
 
+/** A source has no delivery if a written policy leaves it out, which is such a choice, too. */
 export function hasChosenNextStart(source: string, { deliveries = [] }: StatusInput): boolean {
-  return deliveries.some((it) => it.source === source && isNextStartAsked(it));
+  return deliveries.every((it) => it.source !== source || isNextStartAsked(it));
 }
 
 /** The first mounted source whose last edit is the newest change, and newer than the pod. */
