@@ -36,6 +36,8 @@ type Options = {
   /** Replaces the quick readiness probe. */
   readonly probe?: object;
   readonly startSeconds?: number;
+  /** The app does not start if a user other than root owns the symlink of its file, as rsync. */
+  readonly checksSymlink?: boolean;
   /** False leaves the annotation out. */
   readonly isAuto?: boolean;
 };
@@ -92,11 +94,12 @@ function buildSources({ settings, port, password, level }: Values): readonly obj
   ];
 }
 
-function buildTemplate({ probe, startSeconds = 0 }: Options) {
+function buildTemplate({ probe, startSeconds = 0, checksSymlink }: Options) {
+  const check = checksSymlink ? '[ $(stat -c %u /files/settings) = 0 ] || exit 1;' : '';
   const { metadata, spec } = servingTemplate('auto');
   const containers = spec.containers.map((it) => ({
     ...it,
-    command: ['sh', '-c', `sleep ${startSeconds}; ${SCRIPT}`],
+    command: ['sh', '-c', `sleep ${startSeconds}; ${check} ${SCRIPT}`],
     envFrom: [{ configMapRef: { name: 'env' } }],
     volumeMounts: [...it.volumeMounts, { name: 'db', mountPath: '/db' }],
     ...(probe && { readinessProbe: probe }),
