@@ -28,6 +28,7 @@ import { checkAppArmor } from './confinement.ts';
 import {
   allFilledBy,
   alreadyFilled,
+  type FilledVolume,
   findUnknownField,
   MAX_VARIABLE_KIB,
   shownBy,
@@ -49,8 +50,7 @@ export function checkEligibility(input: InjectionInput): string | null {
     checkInitOnlyReaders(input) ??
     checkVolumes(input) ??
     checkReadOnce(input) ??
-    checkMountPoints(input) ??
-    checkVariableSize(input) ??
+    checkFilledVolumes(input) ??
     checkModelVolume(input) ??
     checkProcesses(input) ??
     checkAppArmor(input) ??
@@ -141,12 +141,18 @@ function checkPodSize({ pod, found }: InjectionInput): string | null {
     : `the pod's volumes and mounts are ${kib} KiB of JSON, and the limit is ${MAX_VOLUMES_KIB}: mount whole folders, without items`;
 }
 
+function checkFilledVolumes({ pod, sources, found }: InjectionInput): string | null {
+  const filled = allFilledBy(sources, pod, found);
+  return checkMountPoints(filled) ?? checkVariableSize(filled);
+}
+
 /**
  * Refuses a mount inside a filled volume if the sidecar cannot create its folder, because the name
  * is taken.
  */
-function checkMountPoints({ pod, sources, found }: InjectionInput): string | null {
-  for (const { name, sources: mounted, mountPoints = [] } of allFilledBy(sources, pod, found)) {
+function checkMountPoints(filled: readonly FilledVolume[]): string | null {
+  for (const { name, sources: mounted, mountPoints } of filled) {
+    if (mountPoints === undefined) continue;
     const items = new Map(
       mounted.flatMap(({ items = [] }) =>
         items.map(({ path }) => [firstSegment(posix.normalize(path)), path]),
@@ -169,8 +175,8 @@ function firstSegment(path: string): string | undefined {
 }
 
 /** Refuses a pod whose list of volumes is too long for the sidecar's environment variable. */
-function checkVariableSize({ pod, sources, found }: InjectionInput): string | null {
-  const kib = Math.ceil(Buffer.byteLength(filledVariable(allFilledBy(sources, pod, found))) / 1024);
+function checkVariableSize(filled: readonly FilledVolume[]): string | null {
+  const kib = Math.ceil(Buffer.byteLength(filledVariable(filled)) / 1024);
   return kib <= MAX_VARIABLE_KIB
     ? null
     : `the sidecar's list of the pod's volumes is ${kib} KiB, and an environment variable holds at most ${MAX_VARIABLE_KIB} KiB: mount whole folders, without items`;

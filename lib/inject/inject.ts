@@ -231,6 +231,7 @@ export function hasInjectedSidecar(policy: ReloadPolicy, pod: PodManifest): bool
 
 function findSidecarName(policy: ReloadPolicy, { spec }: PodManifest): string | null {
   const names = allContainers({ spec }).flatMap((it) => (isSidecarContainer(it) ? it.name : []));
+  if (names.length === 0) return null;
   return sidecarOf(policy)({
     managed: names.includes(SIDECAR_CONTAINER),
     sidecars: names,

@@ -198,6 +198,8 @@ export function withRenamedSources(
  */
 export function withoutHashes(pod: PodManifest, sources: readonly Pick<Source, 'kind' | 'name'>[]) {
   const references = new Set(referencesIn(pod.spec));
+  if (references.values().every((it) => withoutHash(it) === it))
+    return { pod, restore: (changed: PodManifest) => changed };
   const originalNames = new Map<string, string>();
   const renamed = withRenamedSources(pod, (kind, name) => {
     const source = withoutHash(name);

@@ -35,16 +35,14 @@ export function isMetadataTooLarge({ labels = {}, annotations = {} }: Metadata):
 
 /** The count stops at the limit. */
 export function isSpecTooLarge(spec: unknown, limit = MAX_SPEC_VALUES): boolean {
-  const unvisited = [spec];
+  const unvisited = [spec].filter(isObject);
   let count = 0;
-  while (unvisited.length > 0) {
-    const value = unvisited.pop();
-    if (!isObject(value)) continue;
+  for (let value = unvisited.pop(); value !== undefined; value = unvisited.pop()) {
     const children: readonly unknown[] = Array.isArray(value) ? value : Object.values(value);
     count += children.length;
     if (count > limit || isLongPath(value['mountPath']) || isLongPath(value['subPath']))
       return true;
-    unvisited.push(...children);
+    for (const child of children) if (isObject(child)) unvisited.push(child);
   }
   return false;
 }
