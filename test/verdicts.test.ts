@@ -75,7 +75,7 @@ for (const [code, state, exitCode, , given] of VERDICT_CASES)
     assert.equal((await wait(policy)).exitCode, expected);
     assert.equal((await wait(policy, '--allow-unconfirmed')).exitCode, waived(3));
     // A leftover pin is a gap of the protection, too.
-    const afterWaiver = code === 'LeftoverPin' ? 5 : waived(8);
+    const afterWaiver = { LeftoverPin: 5, OldVariableAndUnknown: 3 }[code] ?? waived(8);
     assert.equal((await wait(policy, '--allow-pending-restart')).exitCode, afterWaiver);
 
     const report = { ...EMPTY_REPORT, running: { revision: R2, proof: 'Delivered' } };
@@ -125,6 +125,7 @@ for (const [code, why, given] of [
   ['Loading', 'an app may poll once a minute', { policy: { watchesFiles: true }, running: { at: NOW - 69_000, reads: changed(SETTINGS, 'Unread') } }],
   ['Unread', 'a signal has only the timeout', { running: { at: NOW - 69_000, reads: changed(SETTINGS, 'Unread') } }],
   ['Unread', 'the app has skipped this file before', { running: { at: NOW, reads: { ...changed(SETTINGS, 'Unread'), startOnly: [SETTINGS] } } }],
+  ['Loading', 'an old variable does not end the wait for a read', { running: { at: NOW, reads: changed(SETTINGS, 'Unread') }, vitals: { ...MOUNTED, startsOn: ['Secret/db'] }, input: { startupSources: EDITED_LIVE } }],
   ['Started', 'a later edit has followed that of a Live source', { running: BOOTED, vitals: MOUNTED, input: { startupSources: EDITED_LIVE, editedAt: NOW } }],
   ['Started', 'it started after the edit of a Live source', { running: BOOTED, vitals: { ...MOUNTED, containers: [{ starts: [NOW], endedAt: null }] }, input: { startupSources: EDITED_LIVE } }],
   [undefined, 'its app has yet to start', { pod: { phase: 'booting', running: null } }],

@@ -90,7 +90,8 @@ export function exitCodeOfVerdict(verdict: Pick<VerdictGroup, 'reason' | 'state'
 }
 
 function doubtPods(verdict: VerdictGroup, strictness: Strictness): Doubt {
-  const code = exitCodeOfVerdict(verdict);
+  const isOnlyUnknown = strictness.allowPendingRestart && traitsOfVerdict(verdict).isAlsoUnknown;
+  const code = isOnlyUnknown ? EXIT.unknown : exitCodeOfVerdict(verdict);
   const isWaived =
     (code === EXIT.lacking && strictness.allowPendingRestart) ||
     (code === EXIT.unknown && strictness.allowUnconfirmed);

@@ -62,8 +62,10 @@ export type DeliveryInput = {
   readonly tooFast?: readonly string[];
   /** The annotation `fleetreload.dev/delivery` of the Namespace. */
   readonly namespaceDelivery?: string | undefined;
-  /** What keeps the sidecar out of the pods, although their template allows it. */
-  readonly clusterObstacle?: 'SidecarMemory' | 'SidecarFailed' | null;
+  /** The namespace's LimitRanges allow a container less memory than the sidecar needs. */
+  readonly lacksMemory?: boolean | undefined;
+  /** The pods have started only without the sidecar. Auto then gives the label's deliveries. */
+  readonly hasSidecarFailed?: boolean | undefined;
   /** The harm of another workload of the same policy. */
   readonly sharedHarm?: Harm;
   /** Set if a person wrote the policy. `listed` is null if that policy names no sources. */
@@ -79,6 +81,8 @@ export type Deliveries = {
   readonly harm: Harm | null;
   /** Pods that have not loaded an edit are replaced. */
   readonly isAuto?: boolean;
+  /** An annotation asks for Auto, whatever has come of that. */
+  readonly isAutoAsked?: boolean;
   readonly programs: readonly KnownProgram[];
   /** The program that the sidecar tells to reload, if a source has that delivery. */
   readonly reloaded: KnownProgram | null;
@@ -151,6 +155,7 @@ function chooseWithAnnotations(input: DeliveryInput, banned: readonly string[] =
     sources,
     harm: remainingHarm(harm, sources),
     ...(isAuto && { isAuto }),
+    ...(sources.some(asksForAuto) && { isAutoAsked: true }),
     programs,
     reloaded: hasDelivery(sources, 'Reload') ? reloaded : null,
     mistake: mistake ?? describeIgnoredEntry(facts),
@@ -215,9 +220,9 @@ function chooseForSource(use: SourceUse, facts: Facts): Choice {
 }
 
 function avoidObstacle(choice: Choice, use: SourceUse, facts: Facts): Choice {
-  // Without Auto the choice stands, and the status says why the pods have no sidecar.
-  const byCluster = choice.reason === 'Auto' ? facts.clusterObstacle : null;
-  const obstacle = findObstacle(use, facts) ?? byCluster ?? null;
+  // Without Auto the choice stands, and the status asks for a higher maximum.
+  const byMemory = choice.reason === 'Auto' && facts.lacksMemory ? 'SidecarMemory' : null;
+  const obstacle = findObstacle(use, facts) ?? byMemory;
   if (obstacle === null) return choice;
   // Without Fleet Reload, an edit would not restart this app. Only Auto has allowed that.
   return { delivery: choice.reason === 'Auto' ? 'Restart' : 'Live', reason: obstacle };
@@ -246,6 +251,8 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
     return { delivery: 'Restart', reason: 'ReloaderAnnotation' };
 
   const forMount = isUpdatedByKubelet(use) ? chooseForMount(use, facts) : null;
+  if (isAuto && facts.hasSidecarFailed)
+    return forMount ?? chooseByHarm(use, facts, 'SidecarFailed');
   const byAuto = isAuto ? chooseForAuto(use, facts) : null;
   // A source cannot become Live under a sidecar, which would keep serving its old files.
   const inOrder = forMount?.reason === 'KeepsChanging' ? [byAuto, forMount] : [forMount, byAuto];
@@ -253,8 +260,12 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
 }
 
 /** The last rows of the table. */
-function chooseByHarm(use: SourceUse, { harm, reloaded }: Facts): Choice {
-  if (harm === null) return { delivery: 'Restart', reason: 'Replaceable' };
+function chooseByHarm(
+  use: SourceUse,
+  { harm, reloaded }: Facts,
+  reason: DeliveryReason = 'Replaceable',
+): Choice {
+  if (harm === null) return { delivery: 'Restart', reason };
 
   // A signal would need a shared process namespace, so only an annotation chooses one.
   const hasEndpoint = reloaded?.endpoint != null && readsAsConfig(reloaded, use);

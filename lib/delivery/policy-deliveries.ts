@@ -52,14 +52,17 @@ export function chooseWithoutHandle(
   const harm = chosen.find((it) => it.harm !== null)?.harm ?? null;
   const mistake = chosen.find((it) => it.mistake !== null)?.mistake ?? null;
   const isFragile = inputs.some((it, i) => harmOfReplacing(it.workload, chosen[i]?.programs));
-  const isAsked = all.some((it) => it.reason === 'Annotated' || isNextStartAsked(it));
+  const isAutoAsked = chosen.some((it) => it.isAutoAsked);
+  const isAsked =
+    (isAutoAsked && inputs.some((it) => it.hasSidecarFailed)) ||
+    all.some((it) => it.reason === 'Annotated' || isNextStartAsked(it));
   if (!isFragile && !isAsked && !all.some(needsSidecar) && (harm ?? mistake) === null) return null;
 
   // A pin would keep edits from a workload that reads the source live.
   const sources = [...Map.groupBy(all, ({ source }) => source).values()].flatMap(
     (same) => same.find(({ delivery }) => delivery === 'Live') ?? same.slice(0, 1),
   );
-  const merged = { programs: [], reloaded: null, sources, harm, mistake };
+  const merged = { programs: [], reloaded: null, sources, harm, mistake, isAutoAsked };
   const model = chosen.find((it) => it.sources.some(needsSidecar));
   if (model === undefined) return { ...merged, fields: {} };
   const uses = mergeUses(inputs.flatMap(({ shape }) => shape.uses));

@@ -34,7 +34,6 @@ export const SIDECAR_OBSTACLES = {
   SidecarGvisor: 'the sidecar does not start in gVisor',
   SidecarDns: 'the sidecar cannot find the operator with this dnsPolicy',
   SidecarMemory: 'a LimitRange allows less memory than the sidecar needs',
-  SidecarFailed: 'its pods did not start with the sidecar, and did start without it',
   SidecarProjection: 'the sidecar cannot fill a projected volume that has other content, too',
   SidecarVolumeField: 'the volume has a field that the sidecar does not know',
   SidecarReadOnce:
@@ -55,6 +54,7 @@ export const DELIVERY_REASONS = {
   KeepsChanging: 'the source changed faster than it could roll out',
   TooFastForAuto:
     'the source changed faster than pods can be replaced, so Auto no longer replaces them for it',
+  SidecarFailed: 'it has Auto, but its pods have started only without the sidecar',
   Replaceable: 'no state is known in its pods',
   ReadAtStart: 'the next pod reads the source, and edits of other sources must not wait for that',
   AskedAtStart:

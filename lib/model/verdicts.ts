@@ -24,6 +24,8 @@ type Row = {
   readonly isPending?: true;
   /** No wave has tried the edit, so `wait` reports the pods as not protected. */
   readonly isUnjudged?: true;
+  /** `wait` needs both the flag for pods that lack an edit, and that for unknown pods. */
+  readonly isAlsoUnknown?: true;
   /** Completes "2 of 3 pods …". `about` names the keys or the source. */
   readonly say: (about: string) => string;
 };
@@ -39,6 +41,13 @@ export const VERDICTS = {
     state: 'Lacks',
     effect: 'RestartNeeded',
     say: (source) => `started before the last edit of ${source}, and read it only at their start`,
+  },
+  OldVariableAndUnknown: {
+    state: 'Lacks',
+    effect: 'RestartNeeded',
+    isAlsoUnknown: true,
+    say: (source) =>
+      `started before the last edit of ${source}, and are not known to run their other config`,
   },
   LeftoverPin: {
     state: 'Lacks',

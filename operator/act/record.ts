@@ -140,6 +140,9 @@ function buildMemory(
   const isHeldByClusterFreeze =
     context.freezes.get(context.namespace) != null &&
     progress.reasons.some(({ reason }) => reason === 'Frozen');
+  const hasSidecarFailed =
+    observed.deliveries?.isAutoAsked &&
+    (exempted.hasSidecarFailed ?? policy.status?.memory?.hasSidecarFailed);
   return {
     // An operator of version 1 can work out the table again, unless a version is revoked or lost.
     version: observed.revoked.length > 0 ? MEMORY_VERSION : 1,
@@ -162,6 +165,7 @@ function buildMemory(
     otherWorkloads: observed.otherWorkloads.toSorted().slice(0, LISTED_MAX),
     users: usersOf(policy, observed.selected).slice(0, LISTED_MAX),
     exemptions: exempted.exemptions.slice(0, EXEMPTIONS_MAX),
+    ...(hasSidecarFailed && { hasSidecarFailed }),
     containerBounds: alwaysReplacesPods(policy)
       ? {}
       : joinBounds(context.limitRanges.list(policy.metadata.namespace)),

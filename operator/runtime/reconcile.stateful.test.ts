@@ -84,7 +84,7 @@ test('a written policy names the pods that lack a variable of a source that it d
   assert.deepEqual(app.summarize(), ['Healthy', 'Started']);
 });
 
-for (const state of ['ignored', 'unseen'])
+for (const state of ['ignored', 'bundle', 'unseen'])
   test(`a written policy does not follow an unlisted Secret that is ${state}`, async () => {
     const app = await createWithPassword({ labels: {} });
     Object.assign(app.context.discovery, { stateOf: async () => state });

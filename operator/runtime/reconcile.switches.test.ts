@@ -182,31 +182,24 @@ for (const [max, expected] of [
     );
   });
 
-const exempted = (verdict: string, cause: string) => ({
-  memory: { exemptions: [{ template: 'web-1', handle: 'a', at: 0, message: '', verdict, cause }] },
-});
-const FELL_BACK = {
-  deliveries: [{ kind: 'ConfigMap', name: 'web', delivery: 'Restart', reason: 'SidecarFailed' }],
-};
-
-for (const [when, choice, status, expected] of [
-  ['the app starts only without it', 'Auto', exempted('Proved', 'NotStarted'), 'Restart'],
-  ['the API server refuses it', 'Auto', exempted('Proved', 'Refused'), 'Restart'],
-  ['that has happened before', 'Auto', FELL_BACK, 'Restart'],
-  ['it is only suspected', 'Auto', exempted('Trying', 'NotStarted'), 'Reload'],
-  ['the app fails without it, too', 'Auto', exempted('Cleared', 'NotStarted'), 'Reload'],
-  ['the registry is down', 'Auto', exempted('Proved', 'NoImage'), 'Reload'],
-  ['the app starts only without it', 'Watch', exempted('Proved', 'NotStarted'), 'Watch'],
+for (const [policy, options] of [
+  ['a generated policy', {}],
+  ['a policy without a handle', { isWritten: true, hasNoHandle: true }],
 ] as const)
-  test(`the sidecar: ${choice} chooses ${expected} if ${when}`, async () => {
-    const { context, annotations, spec } = createApp({ container: NGINX });
-    annotations[DELIVERY_ANNOTATION] = choice;
-    const metadata = { ...REVERTED.metadata, labels: { [GENERATED_LABEL]: 'web' } };
-    const { parsed } = await generateFields(status === FELL_BACK ? 'Restart' : choice, false);
-    const policy = { ...REVERTED, metadata, spec: { ...spec, ...parsed }, status };
-    const deliveries = await deliveriesOfPolicy(policy, context);
-    assert.equal(deliveries?.sources[0]?.delivery, expected);
-    assert.equal(deliveries.sources[0].reason === 'SidecarFailed', expected === 'Restart');
+  test(`${policy} restarts pods whose sidecar has failed, until Auto is set again`, async () => {
+    const app = createApp(options);
+    const choose = async (choice: Choice) => {
+      app.annotations[DELIVERY_ANNOTATION] = choice;
+      await app.run(20);
+      return app.status()?.deliveries?.flatMap(({ delivery, reason }) => [delivery, reason]);
+    };
+    assert.deepEqual(await choose('Auto'), ['Watch', 'Auto']);
+    Object.assign(app.status()?.memory ?? {}, { hasSidecarFailed: true });
+    assert.deepEqual(await choose('Auto'), ['Restart', 'SidecarFailed']);
+    await app.edit(60, 30);
+    assert.notEqual((await choose('Auto'))?.[0], 'Watch', 'frequent edits bring no sidecar');
+    await choose('Restart');
+    assert.deepEqual(await choose('Auto'), ['Watch', 'Auto']);
   });
 
 type App = ReturnType<typeof createApp>;

@@ -79,7 +79,9 @@ export const VERDICT_CASES: readonly Case[] = [
 
   ['Unread', 'Paused False RestartNeeded', 8, 'Suspended', { running: { reads: UNREAD }, input: { hasAskedForReloads: true } }],
   ['Unread', 'Paused True RestartNeeded', 8, 'Healthy', { running: { reads: UNREAD }, situation: { isGenerated: true } }],
-  ['OldVariable', 'Paused True RestartNeeded', 8, 'Healthy', { running: { proof: 'Confirmed' }, vitals: OLD_VARIABLE, input: { startupSources: EDITED_LIVE } }],
+  ['OldVariable', 'Paused True RestartNeeded', 8, 'Healthy', { running: { proof: 'Confirmed' }, vitals: OLD_VARIABLE, input: { startupSources: EDITED_LIVE, hasSources: true, deliveries: [{ source: 'Secret/db', delivery: 'Live', reason: 'SecretAtStart' }] } }],
+  ['OldVariable', 'Healthy True AwaitingNextStart', 8, 'Healthy', { running: { proof: 'Confirmed' }, vitals: OLD_VARIABLE, input: { startupSources: EDITED_LIVE } }],
+  ['OldVariableAndUnknown', 'Healthy True AwaitingNextStart', 8, 'Healthy', { running: { proof: 'Delivered' }, vitals: OLD_VARIABLE, input: { startupSources: EDITED_LIVE } }],
   ['OldVariable', 'Healthy True AwaitingNextStart', 8, 'Healthy', { running: { proof: 'Confirmed' }, vitals: OLD_VARIABLE, input: { startupSources: EDITED_LIVE, hasSources: true, deliveries: [{ source: 'Secret/db', delivery: 'Live', reason: 'AskedAtStart' }] } }],
   ['LeftoverPin', 'Paused True RestartNeeded', 8, 'Healthy', { pod: { running: null, pin: PIN }, input: { leftoverPins: new Set(['web-1', 'web-2']) } }],
   ['NextStart', 'Paused True RestartNeeded', 8, 'Healthy', { ...WAITS_FOR_NEXT_POD, input: { deliveries: [{ ...NEXT_START, reason: 'StatefulSet' }] } }],

@@ -6,11 +6,16 @@
 
 import { parseSourceKey, SOURCES_MAX } from '../../../crds/source.ts';
 import { isGenerated } from '../../../lib/inject/claim.ts';
-import { listStartupSources, type StartupSource } from '../../../lib/model/source-table.ts';
+import {
+  findRecord,
+  listStartupSources,
+  type StartupSource,
+} from '../../../lib/model/source-table.ts';
 import { sourceFor } from '../../../lib/sources/names.ts';
 import { isPin } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import { shortHash } from '../../../lib/workloads/pod-marks.ts';
+import { isClusterConfig } from '../../../lib/workloads/pod-spec.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { WorkloadId } from '../../../lib/workloads/workload-id.ts';
 import type { ObserveContext } from '../observe-context.ts';
@@ -67,14 +72,19 @@ async function listLeftOut(
   for (const { startsOn = [], addedSources, owner } of workloads.selected.filter(isTargetPod))
     for (const source of startsOn)
       if (owner !== null && !addedSources?.includes(source)) owners.set(source, owner);
-  const candidates = [...owners].filter(([it]) => !isPin(it) && !known.has(sourceFor(names, it)));
+  const candidates = [...owners].filter(
+    ([it]) => !isPin(it) && !isClusterConfig(it) && !known.has(sourceFor(names, it)),
+  );
 
   const leftOut: string[] = [];
   for (const [source, owner] of candidates.slice(0, SOURCES_MAX)) {
     const workload = workloads.workloadOf(owner.key);
-    // A read error must not hold the other sources.
+    // A read error changes nothing, and must not hold the other sources.
     const state = workload && (await discovery.stateOf(source, workload, false).catch(() => null));
-    if (state !== 'ignored' && state !== 'unseen') leftOut.push(source);
+    const isFollowed = state
+      ? !['ignored', 'bundle', 'unseen'].includes(state)
+      : findRecord(policy.status, source)?.live !== undefined;
+    if (isFollowed) leftOut.push(source);
   }
   return leftOut;
 }

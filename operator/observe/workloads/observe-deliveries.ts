@@ -195,7 +195,6 @@ async function collectInput(
 
   const profiles = profilesOfClass(context.classOf(className));
   const wanted = expectedPods(workload, policy, context);
-  const isMemoryLow = lacksMemory(joinBounds(context.limitRanges.list(namespace)));
   return {
     workload: { ...workload, wanted },
     shape,
@@ -203,21 +202,10 @@ async function collectInput(
     categories: sourceStates,
     liveBan,
     namespaceDelivery: context.deliveryIn(namespace),
-    clusterObstacle: isMemoryLow ? 'SidecarMemory' : findSidecarFailure(policy),
+    lacksMemory: lacksMemory(joinBounds(context.limitRanges.list(namespace))),
+    hasSidecarFailed: policy?.status?.memory?.hasSidecarFailed,
     tooFast: policy === undefined ? [] : listTooFast(policy),
   };
-}
-
-/**
- * The exemption ends with the handle that it was about, so the deliveries remember the failure.
- * An image that cannot be pulled does not count, because the registry may soon be back.
- */
-function findSidecarFailure(policy: ReloadPolicy | undefined): 'SidecarFailed' | null {
-  const { deliveries = [], memory } = policy?.status ?? {};
-  const hasFailed =
-    deliveries.some(({ reason }) => reason === 'SidecarFailed') ||
-    memory?.exemptions?.some(({ verdict, cause }) => verdict === 'Proved' && cause !== 'NoImage');
-  return hasFailed ? 'SidecarFailed' : null;
 }
 
 /** The sources that were made Live earlier, and those that the planner finds too fast now. */

@@ -285,3 +285,26 @@ for (const [liveBefore, live, pods, verdict, why] of [
     const before = [{ ...exemption, revisions: { stable: 'r1', live: liveBefore } }];
     assert.deepEqual(decide({ before, pods, live, now: AT + 60_000 }), [verdict, []]);
   });
+
+// biome-ignore format: a table
+for (const [expected, when, changes, pods, usesPins] of [
+  [true, 'the app starts only without it', {}, [], false],
+  [true, 'an admission policy refuses it', { cause: 'Refused', message: 'image not allowed' }, [], false],
+  [undefined, 'a pod with it has yet to start', {}, [aPod({ starts: [], trouble: null })], false],
+  [undefined, 'a quota has refused it', { cause: 'Refused', message: 'exceeded quota: cpu' }, [], false],
+  [undefined, 'its image cannot be pulled', { cause: 'NoImage' }, [], false],
+  [undefined, 'the app fails without it, too', { verdict: 'Cleared' }, [], false],
+  [undefined, 'only a pin was refused', { cause: 'Refused' }, [], true],
+] as const)
+  test(`the sidecar ${expected ? 'has' : 'has not'} failed for good if ${when}`, () => {
+    const { hasSidecarFailed } = decideExemptions({
+      before: [{ ...exemption, verdict: 'Proved', ...changes }],
+      handle: 'h1',
+      workloads: [{ template: 'web-1a', pods: [unmanagedPod(ready()), ...pods], refused: null }],
+      usesPins,
+      progress: AT_REST,
+      source: { kind: 'present', revision: 'r1' },
+      now: AT + 60_000,
+    });
+    assert.equal(hasSidecarFailed, expected);
+  });

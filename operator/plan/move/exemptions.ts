@@ -71,7 +71,10 @@ export function planExemptions(
 
 export function decideExemptions(input: ExemptionInput): ExemptionPlan {
   const plans = input.workloads.map((workload) => decideForWorkload(workload, input));
+  const hasSidecarFailed =
+    !input.usesPins && input.workloads.some((it, i) => runsOnlyWithoutSidecar(it, plans[i]));
   return {
+    ...(hasSidecarFailed && { hasSidecarFailed }),
     // The status has room for a limited number. `Cleared` ones affect no pod, so they come last.
     exemptions: plans
       .flatMap(({ exemptions }) => exemptions)
@@ -79,6 +82,17 @@ export function decideExemptions(input: ExemptionInput): ExemptionPlan {
     remove: plans.flatMap(({ remove }) => remove),
     wakeAt: earliest([input.pollAt ?? null, ...plans.map(({ wakeAt }) => wakeAt)]),
   };
+}
+
+/**
+ * Auto then drops its handle, which ends the exemption. So the exemption must first have deleted
+ * all pods with the sidecar. A registry and a quota do not count, because they recover.
+ */
+function runsOnlyWithoutSidecar({ pods }: StartingWorkload, plan?: ExemptionPlan): boolean {
+  const [exemption] = plan?.exemptions ?? [];
+  if (exemption?.verdict !== 'Proved' || pods.some(({ isManaged }) => isManaged)) return false;
+  const { cause, message } = exemption;
+  return cause === 'NotStarted' || (cause === 'Refused' && !message.includes('quota'));
 }
 
 /** Judges the workload's exemption if it has one. Otherwise a symptom begins one. */

@@ -13,7 +13,7 @@ import { parseFileName, sourceOfFile } from '../../../lib/model/file-names.ts';
 import { loadEndsAt } from '../../../lib/model/load-time.ts';
 import type { AppReads } from '../../../lib/model/pod.ts';
 import type { Millis, Pin, Running, TargetPod } from '../../../lib/model/situation.ts';
-import { VERDICTS, type VerdictCode } from '../../../lib/model/verdicts.ts';
+import { traitsOfVerdict, VERDICTS, type VerdictCode } from '../../../lib/model/verdicts.ts';
 import type { KnownEdit } from './known-edit.ts';
 import { listUnreadFiles } from './reloading.ts';
 import { hasUnknownFiles, isCutOff, isUnreported } from './sidecar-reports.ts';
@@ -42,9 +42,12 @@ export type PodVerdict = {
 export function judgePod(pod: TargetPod, edit: Edit, clock: Clock): PodVerdict | null {
   if (pod.phase === 'booting' || pod.isLost) return null;
   const own = judgeRevision(pod, edit, clock);
-  if (own.code === 'Unread') return own;
-  const oldVariable = edit.findOldVariable(pod);
-  if (oldVariable !== undefined) return { code: 'OldVariable', source: oldVariable };
+  const { isPending, effect } = traitsOfVerdict({ reason: own.code, state: 'Unknown' });
+  // An old variable may be accepted for months, and must not hide the doubts about a later edit.
+  if (own.code === 'Unread' || isPending) return own;
+  const source = edit.findOldVariable(pod);
+  if (source !== undefined)
+    return { code: effect === 'Unconfirmed' ? 'OldVariableAndUnknown' : 'OldVariable', source };
   if (edit.hasLeftoverPin(pod)) return { code: 'LeftoverPin' };
   const liveEdit = VERDICTS[own.code].state === 'Lacks' ? undefined : edit.findLiveEdit(pod);
   return liveEdit === undefined ? own : { code: 'LiveEdit', source: liveEdit };

@@ -51,5 +51,6 @@ function isAsked(code: string, { input }: StatusFacts): boolean {
   const waiting = (input.deliveries ?? []).filter(({ delivery }) => delivery === 'NextStart');
   if (code === 'NextStart') return waiting.length > 0 && waiting.every(isNextStartAsked);
   const old = input.vitals.flatMap((pod) => findOldVariable(pod, input) ?? []);
-  return code === 'OldVariable' && old.every((source) => hasChosenNextStart(source, input));
+  const isOfVariable = code === 'OldVariable' || code === 'OldVariableAndUnknown';
+  return isOfVariable && old.every((source) => hasChosenNextStart(source, input));
 }

@@ -21,6 +21,7 @@ const ADVICE: Readonly<Record<VerdictCode, Advice | null>> = {
   Unread: (affected, facts) =>
     adviseOnFailedStart(affected, facts) ?? adviseLaterAndNow(affected, facts),
   OldVariable: adviseRestart,
+  OldVariableAndUnknown: adviseRestart,
   LeftoverPin: adviseRestart,
   NextStart: adviseRestart,
   LiveEdit: ({ source }) =>
