@@ -134,6 +134,18 @@ for (const [code, why, given] of [
   test(`a pod has the verdict ${code}: ${why}`, () =>
     assert.equal(policyAfter(given).status?.verdicts?.[0]?.reason, code));
 
+for (const [phase, when, vitals] of [
+  ['Progressing', 'pods serve', {}],
+  ['Degraded', 'no pod is Ready', { readySince: undefined, unreadySince: NOW, bornAt: NOW }],
+] as const)
+  test(`while a pod tries the earlier files and ${when}, the policy is ${phase}`, () => {
+    const trial = { stage: 'Trying', uid: 'web-1', pod: 'web-1', revision: 'r1', at: NOW };
+    const reasons = [{ reason: 'TryingEarlierFiles', revision: R2, names: ['web-1'], text: 'r1' }];
+    const progress = { phase: 'Progressing', reasons, started: { trial } };
+    const { status } = policyAfter({ running: BOOTED, progress, vitals });
+    assert.equal(status?.phase, phase);
+  });
+
 test("NextStart for one source does not excuse another source's old variable", () => {
   const deliveries = [
     { source: 'ConfigMap/web', delivery: 'NextStart', reason: 'Annotated' },

@@ -55,7 +55,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   RefusedElsewhere:
     'Fix the source, or retry the edit in the other policy. If only that app is fragile, `kubectl reload retry` on the waiting policy lets it go on alone.',
   TryingEarlierFiles:
-    'No action is needed. [The first start on an edit](../guides/rollouts.md#the-first-start) has failed, and one pod is showing whether the edit is the cause. `kubectl logs POD --previous` has the error.',
+    '[The first start on an edit](../guides/rollouts.md#the-first-start) has failed, and one pod is showing whether the edit is the cause. `kubectl logs POD --previous` has the error. No action is needed, unless the pod needs a person to become Ready, as a sealed Vault does.',
   AwaitingSecondStart:
     'No action is needed. If [the next start](../guides/rollouts.md#the-first-start) fails too, the edit is rolled back.',
   FirstStartFailed:

@@ -14,7 +14,7 @@
  * | 8 | any               |                                             | as proposed            |
  *
  * "All is well" means Healthy, or Paused only because no pod is managed. Each `check…` function
- * returns null if its row does not match. A Healthy result of any row is then checked by
+ * returns null if its row does not match. The result of any row is then checked by
  * `checkServing`, and by check-verdicts.ts.
  *
  * A policy is "at rest" while it is Healthy or Paused. While it is Progressing, failing pods do not
@@ -26,7 +26,7 @@ import type { Finding, PublicStatus } from '../../../lib/model/public-status.ts'
 import { codeOf, phaseOf, sayReasons, traitsOf } from '../../../lib/model/reasons.ts';
 import type { Progress, Reason, Situation } from '../../../lib/model/situation.ts';
 import type { VerdictGroup } from '../../../lib/model/verdicts.ts';
-import { isCutOff, startedPods } from '../pods/index.ts';
+import { isCutOff, isTrialOpen, startedPods } from '../pods/index.ts';
 import { causeOf, liveRevision } from '../state/index.ts';
 import { GAP_EFFECTS, type Gap, type StatusInput } from './protection-gaps.ts';
 import type { Health } from './reported-health.ts';
@@ -66,17 +66,21 @@ export function checkPhase(facts: StatusFacts): Summary {
  * A policy is not Healthy while pods are wanted and none is Ready. The phase is only Progressing,
  * because a first start may take any time. A policy without a workload wants no pod: a tool may be
  * waiting for the policy before it applies the workload.
+ * A trial of earlier files follows a crash, so without a Ready pod the phase is Degraded.
  */
 export function checkServing(summary: Summary, facts: StatusFacts): Summary {
   const { situation, progress, input } = facts;
   const { pods, workloads } = situation;
   const vitals = [...input.vitals, ...input.departing];
-  if (summary.phase !== 'Healthy' || codeOf(progress.reasons) === 'Left') return summary;
+  const hasCrashed = summary.phase === 'Progressing' && isTrialOpen(progress);
+  if (!hasCrashed && (summary.phase !== 'Healthy' || codeOf(progress.reasons) === 'Left'))
+    return summary;
   if (vitals.some(({ readySince }) => readySince !== undefined)) return summary;
   const wantsPods = pods.length > 0 || workloads.some(({ wanted }) => wanted > 0);
   if (!wantsPods) return summary;
-  const unserved = withFinding(summary, { reason: 'NoPodServing', text: 'no pod is Ready' });
-  return { ...unserved, phase: 'Progressing' };
+  const reason = hasCrashed ? 'PodsFailing' : 'NoPodServing';
+  const unserved = withFinding(summary, { reason, text: 'no pod is Ready' });
+  return { ...unserved, phase: hasCrashed ? 'Degraded' : 'Progressing' };
 }
 
 /** Puts the finding before all that the summary says. */
