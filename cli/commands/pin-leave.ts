@@ -8,7 +8,9 @@ import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
+import { readDeliveries } from '../../lib/delivery/policy-deliveries.ts';
 import {
+  alwaysReplacesPods,
   hasLeft,
   hasReason,
   hasReasonOfKind,
@@ -16,7 +18,7 @@ import {
   readsLive,
 } from '../../lib/inject/claim.ts';
 import { policiesAt } from '../../lib/kube/client.ts';
-import { sayDeliveryReason } from '../../lib/model/delivery.ts';
+import { needsSidecar, sayDeliveryReason } from '../../lib/model/delivery.ts';
 import { progressOf } from '../../lib/policy/policy-status.ts';
 import { whyUnprotected } from '../../lib/policy/protection.ts';
 import { classModeOf } from '../../lib/policy/read-policy.ts';
@@ -150,7 +152,7 @@ async function protectPods(cluster: Cluster, name: string, wait: Wait): Promise<
     cluster,
     name,
     wait,
-    (it) => hasFinishedPinning(it) || needsDecision(it),
+    (it, policy) => (hasFinishedPinning(it) && !isSidecarInDoubt(policy)) || needsDecision(it),
     'Pin',
   );
   if (after instanceof Problem) return { kind: 'unfinished', message: after.message };
@@ -193,6 +195,19 @@ function hasFinishedPinning(status: ReloadPolicyStatus): boolean {
   return pods !== undefined && pods.protected === pods.managed && candidateRevision === undefined;
 }
 
+/**
+ * A pod is trying to start without the sidecar, or has done so. In that case `Auto` is about to
+ * drop its handle, and the pinning then goes on.
+ */
+function isSidecarInDoubt(policy: ReloadPolicy): boolean {
+  const { exemptions = [], hasSidecarFailed } = policy.status?.memory ?? {};
+  if (exemptions.some(({ verdict }) => verdict === 'Trying')) return true;
+  const keepsSidecar = readDeliveries(policy).some(
+    (it) => needsSidecar(it) && it.reason !== 'Auto',
+  );
+  return hasSidecarFailed === true && !keepsSidecar && !alwaysReplacesPods(policy);
+}
+
 /** An approval is a planned step of a rollout, so `pin` waits for it, as `wait` does. */
 function needsDecision(status: ReloadPolicyStatus): boolean {
   const failsOnStable = status.conditions?.some(({ reason }) => reason === 'Outage') ?? false;
@@ -221,7 +236,7 @@ async function waitForPolicy(
   cluster: Cluster,
   name: string,
   { timeout, log }: Wait,
-  holds: (status: ReloadPolicyStatus) => boolean,
+  holds: (status: ReloadPolicyStatus, policy: ReloadPolicy) => boolean,
   writtenMode?: Mode,
 ): Promise<ReloadPolicy | Problem> {
   let message = '';
@@ -230,7 +245,7 @@ async function waitForPolicy(
     await requireStillOn(cluster, policy, writtenMode);
     const { metadata, status } = policy;
     const current = status?.observedGeneration === metadata.generation ? status : undefined;
-    if (current !== undefined && holds(current)) return policy;
+    if (current !== undefined && holds(current, policy)) return policy;
     message = current?.message ?? 'the operator has not seen the policy yet';
     const say = current === undefined ? log.sayIfSlow : log.say;
     say(`${name}: ${escaped(message)}`);
