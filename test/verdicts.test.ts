@@ -126,6 +126,7 @@ for (const [code, why, given] of [
   ['Unread', 'a signal has only the timeout', { running: { at: NOW - 69_000, reads: changed(SETTINGS, 'Unread') } }],
   ['Unread', 'the app has skipped this file before', { running: { at: NOW, reads: { ...changed(SETTINGS, 'Unread'), startOnly: [SETTINGS] } } }],
   ['Loading', 'an old variable does not end the wait for a read', { running: { at: NOW, reads: changed(SETTINGS, 'Unread') }, vitals: { ...MOUNTED, startsOn: ['Secret/db'] }, input: { startupSources: EDITED_LIVE } }],
+  ['OldVariableAndUnknown', 'an old variable does not hide the edit of a Live mount', { running: BOOTED, vitals: { refersTo: ['Secret/db', 'Secret/tls'], startsOn: ['Secret/db'] }, input: { startupSources: [...EDITED_LIVE, { ...EDITED_LIVE[0], source: 'Secret/tls' }] } }],
   ['Started', 'a later edit has followed that of a Live source', { running: BOOTED, vitals: MOUNTED, input: { startupSources: EDITED_LIVE, editedAt: NOW } }],
   ['Started', 'it started after the edit of a Live source', { running: BOOTED, vitals: { ...MOUNTED, containers: [{ starts: [NOW], endedAt: null }] }, input: { startupSources: EDITED_LIVE } }],
   [undefined, 'its app has yet to start', { pod: { phase: 'booting', running: null } }],
@@ -134,17 +135,34 @@ for (const [code, why, given] of [
   test(`a pod has the verdict ${code}: ${why}`, () =>
     assert.equal(policyAfter(given).status?.verdicts?.[0]?.reason, code));
 
-for (const [phase, when, vitals] of [
-  ['Progressing', 'pods serve', {}],
-  ['Degraded', 'no pod is Ready', { readySince: undefined, unreadySince: NOW, bornAt: NOW }],
+const DOWN = { readySince: undefined, unreadySince: NOW, bornAt: NOW };
+const FIXED = { source: { kind: 'present', revision: 'r3' } };
+
+for (const [phase, when, vitals, situation] of [
+  ['Progressing', 'pods serve', {}, {}],
+  ['Degraded', 'no pod is Ready', DOWN, {}],
+  ['Progressing', 'a fix is about to roll out', DOWN, FIXED],
 ] as const)
   test(`while a pod tries the earlier files and ${when}, the policy is ${phase}`, () => {
     const trial = { stage: 'Trying', uid: 'web-1', pod: 'web-1', revision: 'r1', at: NOW };
     const reasons = [{ reason: 'TryingEarlierFiles', revision: R2, names: ['web-1'], text: 'r1' }];
     const progress = { phase: 'Progressing', reasons, started: { trial } };
-    const { status } = policyAfter({ running: BOOTED, progress, vitals });
+    const { status } = policyAfter({ running: BOOTED, progress, vitals, situation });
     assert.equal(status?.phase, phase);
   });
+
+test('an unlisted variable does not excuse an edit that waits for the next pod unasked', () => {
+  const deliveries = [{ source: 'ConfigMap/web', delivery: 'NextStart', reason: 'StatefulSet' }];
+  const { status } = policyAfter({
+    running: BOOTED,
+    vitals: { ...MOUNTED, startsOn: ['Secret/db'] },
+    progress: {
+      reasons: [{ reason: 'AwaitingNextStart', revision: R2, names: ['web'], text: '' }],
+    },
+    input: { startupSources: EDITED_LIVE, hasSources: true, deliveries },
+  });
+  assert.equal(status?.phase, 'Paused');
+});
 
 test("NextStart for one source does not excuse another source's old variable", () => {
   const deliveries = [

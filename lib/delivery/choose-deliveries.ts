@@ -64,7 +64,7 @@ export type DeliveryInput = {
   readonly namespaceDelivery?: string | undefined;
   /** The namespace's LimitRanges allow a container less memory than the sidecar needs. */
   readonly lacksMemory?: boolean | undefined;
-  /** The pods have started only without the sidecar. Auto then gives the label's deliveries. */
+  /** The pods have started only without the sidecar. Auto then restarts them, if it may. */
   readonly hasSidecarFailed?: boolean | undefined;
   /** The harm of another workload of the same policy. */
   readonly sharedHarm?: Harm;
@@ -251,8 +251,9 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
     return { delivery: 'Restart', reason: 'ReloaderAnnotation' };
 
   const forMount = isUpdatedByKubelet(use) ? chooseForMount(use, facts) : null;
-  if (isAuto && facts.hasSidecarFailed)
-    return forMount ?? chooseByHarm(use, facts, 'SidecarFailed');
+  // Pods that hold state would get a sidecar with any other delivery, too.
+  if (isAuto && facts.hasSidecarFailed && harm === null)
+    return forMount ?? { delivery: 'Restart', reason: 'SidecarFailed' };
   const byAuto = isAuto ? chooseForAuto(use, facts) : null;
   // A source cannot become Live under a sidecar, which would keep serving its old files.
   const inOrder = forMount?.reason === 'KeepsChanging' ? [byAuto, forMount] : [forMount, byAuto];
@@ -260,12 +261,8 @@ function chooseFromTable(use: SourceUse, facts: Facts): Choice {
 }
 
 /** The last rows of the table. */
-function chooseByHarm(
-  use: SourceUse,
-  { harm, reloaded }: Facts,
-  reason: DeliveryReason = 'Replaceable',
-): Choice {
-  if (harm === null) return { delivery: 'Restart', reason };
+function chooseByHarm(use: SourceUse, { harm, reloaded }: Facts): Choice {
+  if (harm === null) return { delivery: 'Restart', reason: 'Replaceable' };
 
   // A signal would need a shared process namespace, so only an annotation chooses one.
   const hasEndpoint = reloaded?.endpoint != null && readsAsConfig(reloaded, use);

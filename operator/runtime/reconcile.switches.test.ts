@@ -202,6 +202,15 @@ for (const [policy, options] of [
     assert.deepEqual(await choose('Auto'), ['Watch', 'Auto']);
   });
 
+test('a failed sidecar leaves the handle of pods that hold state, and so their exemption', async () => {
+  const app = createApp({ kind: 'StatefulSet', container: NGINX });
+  app.annotations[DELIVERY_ANNOTATION] = 'Auto';
+  await app.run(10);
+  Object.assign(app.status()?.memory ?? {}, { hasSidecarFailed: true });
+  await app.run(10);
+  assert.equal(app.status()?.deliveries?.[0]?.delivery, 'Reload');
+});
+
 type App = ReturnType<typeof createApp>;
 
 /** The first three pods have the sidecar in place of their pin. */

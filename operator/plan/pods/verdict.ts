@@ -46,10 +46,11 @@ export function judgePod(pod: TargetPod, edit: Edit, clock: Clock): PodVerdict |
   // An old variable may be accepted for months, and must not hide the doubts about a later edit.
   if (own.code === 'Unread' || isPending) return own;
   const source = edit.findOldVariable(pod);
-  if (source !== undefined)
-    return { code: effect === 'Unconfirmed' ? 'OldVariableAndUnknown' : 'OldVariable', source };
-  if (edit.hasLeftoverPin(pod)) return { code: 'LeftoverPin' };
   const liveEdit = VERDICTS[own.code].state === 'Lacks' ? undefined : edit.findLiveEdit(pod);
+  const isUnknown = effect === 'Unconfirmed' || liveEdit !== undefined;
+  if (source !== undefined)
+    return { code: isUnknown ? 'OldVariableAndUnknown' : 'OldVariable', source };
+  if (edit.hasLeftoverPin(pod)) return { code: 'LeftoverPin' };
   return liveEdit === undefined ? own : { code: 'LiveEdit', source: liveEdit };
 }
 

@@ -26,7 +26,7 @@ import type { Finding, PublicStatus } from '../../../lib/model/public-status.ts'
 import { codeOf, phaseOf, sayReasons, traitsOf } from '../../../lib/model/reasons.ts';
 import type { Progress, Reason, Situation } from '../../../lib/model/situation.ts';
 import type { VerdictGroup } from '../../../lib/model/verdicts.ts';
-import { isCutOff, isTrialOpen, startedPods } from '../pods/index.ts';
+import { isCutOff, startedPods } from '../pods/index.ts';
 import { causeOf, liveRevision } from '../state/index.ts';
 import { GAP_EFFECTS, type Gap, type StatusInput } from './protection-gaps.ts';
 import type { Health } from './reported-health.ts';
@@ -72,7 +72,7 @@ export function checkServing(summary: Summary, facts: StatusFacts): Summary {
   const { situation, progress, input } = facts;
   const { pods, workloads } = situation;
   const vitals = [...input.vitals, ...input.departing];
-  const hasCrashed = summary.phase === 'Progressing' && isTrialOpen(progress);
+  const hasCrashed = summary.phase === 'Progressing' && isTryingEarlierFiles(facts);
   if (!hasCrashed && (summary.phase !== 'Healthy' || codeOf(progress.reasons) === 'Left'))
     return summary;
   if (vitals.some(({ readySince }) => readySince !== undefined)) return summary;
@@ -81,6 +81,12 @@ export function checkServing(summary: Summary, facts: StatusFacts): Summary {
   const reason = hasCrashed ? 'PodsFailing' : 'NoPodServing';
   const unserved = withFinding(summary, { reason, text: 'no pod is Ready' });
   return { ...unserved, phase: hasCrashed ? 'Degraded' : 'Progressing' };
+}
+
+/** False if a new edit is waiting, because Degraded would make Flux and Helm fail that fix. */
+function isTryingEarlierFiles({ situation, progress: { reasons, stable } }: StatusFacts): boolean {
+  const hasNewEdit = (liveRevision(situation.source) ?? stable) !== stable;
+  return !hasNewEdit && reasons.some(({ reason }) => reason === 'TryingEarlierFiles');
 }
 
 /** Puts the finding before all that the summary says. */

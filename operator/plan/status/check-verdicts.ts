@@ -47,9 +47,12 @@ export function checkVerdicts(summary: Summary, facts: StatusFacts): Summary {
 }
 
 /** With `NextStart`, a source is read live if another source rolls out at once. */
-function isAsked(code: string, { input }: StatusFacts): boolean {
+function isAsked(code: string, { input, progress }: StatusFacts): boolean {
   const waiting = (input.deliveries ?? []).filter(({ delivery }) => delivery === 'NextStart');
   if (code === 'NextStart') return waiting.length > 0 && waiting.every(isNextStartAsked);
+  // A pod with an old variable has that verdict, even if an edit waits for its next start, too.
+  const hasWaitingEdit = progress.reasons.some(({ reason }) => reason === 'AwaitingNextStart');
+  if (hasWaitingEdit && !waiting.every(isNextStartAsked)) return false;
   const old = input.vitals.flatMap((pod) => findOldVariable(pod, input) ?? []);
   const isOfVariable = code === 'OldVariable' || code === 'OldVariableAndUnknown';
   return isOfVariable && old.every((source) => hasChosenNextStart(source, input));
