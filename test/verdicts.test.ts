@@ -75,7 +75,8 @@ for (const [code, state, exitCode, , given] of VERDICT_CASES)
     assert.equal((await wait(policy)).exitCode, expected);
     assert.equal((await wait(policy, '--allow-unconfirmed')).exitCode, waived(3));
     // A leftover pin is a gap of the protection, too.
-    const afterWaiver = { LeftoverPin: 5, OldVariableAndUnknown: 3 }[code] ?? waived(8);
+    const otherDoubt: Record<string, number> = { LeftoverPin: 5, OldVariableAndUnknown: 3 };
+    const afterWaiver = otherDoubt[code] ?? waived(8);
     assert.equal((await wait(policy, '--allow-pending-restart')).exitCode, afterWaiver);
 
     const report = { ...EMPTY_REPORT, running: { revision: R2, proof: 'Delivered' } };
@@ -147,17 +148,19 @@ for (const [phase, when, vitals, situation] of [
     const trial = { stage: 'Trying', uid: 'web-1', pod: 'web-1', revision: 'r1', at: NOW };
     const reasons = [{ reason: 'TryingEarlierFiles', revision: R2, names: ['web-1'], text: 'r1' }];
     const progress = { phase: 'Progressing', reasons, started: { trial } };
-    const { status } = policyAfter({ running: BOOTED, progress, vitals, situation });
+    const { status } = policyAfter({ running: BOOTED, progress, vitals, situation } as Given);
     assert.equal(status?.phase, phase);
   });
 
 test('an unlisted variable does not excuse an edit that waits for the next pod unasked', () => {
-  const deliveries = [{ source: 'ConfigMap/web', delivery: 'NextStart', reason: 'StatefulSet' }];
+  const deliveries = [
+    { source: 'ConfigMap/web', delivery: 'NextStart', reason: 'StatefulSet' },
+  ] as const;
   const { status } = policyAfter({
     running: BOOTED,
     vitals: { ...MOUNTED, startsOn: ['Secret/db'] },
     progress: {
-      reasons: [{ reason: 'AwaitingNextStart', revision: R2, names: ['web'], text: '' }],
+      reasons: [{ reason: 'AwaitingNextStart', revision: R2, names: ['web'] }],
     },
     input: { startupSources: EDITED_LIVE, hasSources: true, deliveries },
   });
