@@ -145,7 +145,14 @@ for (const [phase, when, vitals, situation] of [
   ['Progressing', 'a fix is about to roll out', DOWN, FIXED],
 ] as const)
   test(`while a pod tries the earlier files and ${when}, the policy is ${phase}`, () => {
-    const trial = { stage: 'Trying', uid: 'web-1', pod: 'web-1', revision: 'r1', at: NOW };
+    const trial = {
+      stage: 'Trying',
+      uid: 'web-1',
+      pod: 'web-1',
+      revision: 'r1',
+      at: NOW,
+      message: '',
+    };
     const reasons = [{ reason: 'TryingEarlierFiles', revision: R2, names: ['web-1'], text: 'r1' }];
     const progress = { phase: 'Progressing', reasons, started: { trial } };
     const { status } = policyAfter({ running: BOOTED, progress, vitals, situation } as Given);

@@ -93,7 +93,7 @@ export type ExemptionPlan = {
    * Pods to delete. They do not serve. The exemptions decide whether their successors are managed.
    */
   readonly remove: readonly { readonly uid: string; readonly name: string }[];
-  /** A workload runs only without the sidecar, and none of its new pods has the sidecar any more. */
+  /** A workload runs only without the sidecar, and no pod of its newest template has one. */
   readonly hasSidecarFailed?: true;
   readonly wakeAt: Millis | null;
 };
