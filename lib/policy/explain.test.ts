@@ -4,7 +4,7 @@ import type { ReloadPolicyStatus } from '../../crds/reload-policy-status.ts';
 import { clause, joinMessages, type Message } from '../model/clauses.ts';
 import type { FleetRecord } from '../model/fleet.ts';
 import { asText, listReasons } from '../model/reasons.ts';
-import { type Evidence, explain, listLines, sayStatus } from './explain.ts';
+import { type Evidence, explain, listLines, sayExplanation, sayStatus } from './explain.ts';
 import { readOldMessage } from './migrate-memory.ts';
 
 const metadata = { name: 'web', namespace: 'shop' };
@@ -213,4 +213,13 @@ test('the kinds of the clauses shape an explanation, whatever their words are', 
   ]);
   const rejection = [clause('Rejection', 'one', 'a')];
   assert.deepEqual(explainAs('GateFailed', rejection, 'x'), ['the app logged: x', 'One.']);
+});
+
+test('a message that is too long loses its second step before it loses the cause', () => {
+  const first = 'run kubectl reload diff web';
+  const next = `${first}; if the errors are intended, run kubectl reload promote web`;
+  const explanation = { what: 'Rolled back.', why: 'web-1 counted errors', next, details: [] };
+  const head = 'Rolled back. Why: web-1 counted errors. Next step:';
+  assert.equal(sayExplanation(explanation, 200), `${head} ${next}`);
+  assert.equal(sayExplanation(explanation, 120), `${head} ${first}`);
 });

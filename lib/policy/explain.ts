@@ -13,6 +13,7 @@ import {
   hasCommand,
   joinClauses,
   readClauses,
+  splitClauses,
   splitSentences,
   toSentence,
   withPeriod,
@@ -276,11 +277,15 @@ export function listLines({ what, why, next }: Explanation): readonly string[] {
 
 /**
  * The explanation as one text of at most `max` characters. The step comes last, so that its command
- * is easy to copy, and stays whole.
+ * is easy to copy, and stays whole. A second step goes if the cause then fits: `get` has both.
  */
 export function sayExplanation({ what, why, next, details }: Explanation, max: number): string {
-  const step = next === null ? '' : ` Next step: ${next}`;
   const head = why === null ? what : `${what} Why: ${withPeriod(why)}`;
+  const all = next === null ? '' : ` Next step: ${next}`;
+  const [first = all] = splitClauses(all);
+  const fits = (text: string) => head.length + text.length <= max;
+  const savesCause = !fits(all) && fits(first) && hasCommand({ kind: 'Plain', text: first });
+  const step = savesCause ? first : all;
   return cut(cut([head, ...details].join(' '), Math.max(1, max - step.length)) + step, max);
 }
 
