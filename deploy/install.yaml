@@ -822,7 +822,7 @@ spec:
         - name: webhook
           image: localhost/fleet-reload-operator:dev
           imagePullPolicy: IfNotPresent
-          # WebAssembly is not optimized, which would need much memory. JavaScript is: that halves the CPU for a large pod.
+          # The WebAssembly optimizer is off, to save memory. The JavaScript compilers stay on: they halve the CPU for a large pod.
           command: [/usr/bin/node, --disable-sigusr1, --max-semi-space-size=4, --no-wasm-tier-up, --no-wasm-dynamic-tiering, --liftoff-only, /app/webhook.mjs]
           args:
             - --service=fleet-reload

@@ -196,8 +196,8 @@ function hasFinishedPinning(status: ReloadPolicyStatus): boolean {
 }
 
 /**
- * A pod is trying to start without the sidecar, or has done so. In that case `Auto` is about to
- * drop its handle, and the pinning then goes on.
+ * True while a pod is trying to start without the sidecar, and until `Auto` has then changed to
+ * Restart. The pinning continues after that change.
  */
 function isSidecarInDoubt(policy: ReloadPolicy): boolean {
   const { exemptions = [], hasSidecarFailed } = policy.status?.memory ?? {};

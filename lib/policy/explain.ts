@@ -277,7 +277,7 @@ export function listLines({ what, why, next }: Explanation): readonly string[] {
 
 /**
  * The explanation as one text of at most `max` characters. The step comes last, so that its command
- * is easy to copy, and stays whole. A second step goes if the cause then fits: `get` has both.
+ * is easy to copy, and stays whole. A second step is left out if that makes room for the cause.
  */
 export function sayExplanation({ what, why, next, details }: Explanation, max: number): string {
   const head = why === null ? what : `${what} Why: ${withPeriod(why)}`;
