@@ -310,8 +310,8 @@ test('refused: a LimitRange allows less memory than the sidecar needs', () => {
     const pod = { metadata: { labels: { app: 'web' } }, spec: parse(SPEC) };
     return inject(pod, [{ ...policy, status }], OPTIONS);
   };
-  assert.match(JSON.stringify(injectWithin(24)), /"refused".*LimitRange.* 24Mi.* 40Mi/);
-  assert.equal(injectWithin(40).kind, 'injected');
+  assert.match(JSON.stringify(injectWithin(48)), /"refused".*LimitRange.* 48Mi.* 56Mi/);
+  assert.equal(injectWithin(56).kind, 'injected');
 });
 
 test('not refused: a subPath mount of a filled volume that is added after injection', () => {

@@ -10,8 +10,8 @@ import type { FilledVolume } from './filled-volumes.ts';
 /** The memory of the sidecar's program, and of its own volume. */
 const PROGRAM_MIB = 80;
 
-/** The sidecar and its startup probe together reach 29 MiB, with one small file. */
-export const LEAST_MEMORY_MIB = 40;
+/** With revisions of the largest size, the sidecar and its startup probe reach 50 MiB. */
+export const LEAST_MEMORY_MIB = 56;
 
 export function lacksMemory({ memory }: ContainerBounds): boolean {
   return (memory?.max ?? Infinity) < LEAST_MEMORY_MIB;

@@ -1,6 +1,6 @@
 #!/bin/bash
 # boot.sh: boots Debian's kernel under software emulation, and runs main.ts in it. It needs no KVM and no cluster.
-# LIMIT_MIB is the sidecar's memory limit, by default the one that we inject. SWAPS is the number of revisions.
+# LIMIT_MIB is the sidecar's memory limit, by default the lowest that we inject. SWAPS is the number of revisions.
 . "$(dirname "$0")/../../../cluster/lib.sh"
 [ "$(uname -m)" = x86_64 ] || stop "this test needs an amd64 machine"
 need qemu-system-x86_64=qemu-system-x86
@@ -35,5 +35,5 @@ chmod +x root/init
 
 # With -icount, the guest's clock counts instructions, so a busy machine lets no timeout expire.
 qemu-system-x86_64 -accel tcg -icount shift=0,sleep=off -cpu max -m 1024 -nographic -nic none -no-reboot -kernel boot/vmlinuz-* -initrd initrd \
-  -append 'console=ttyS0 quiet loglevel=0 panic=-1 mitigations=off' </dev/null | tee log | grep -a --line-buffered -o 'guest: .*'
+  -append 'console=ttyS0 quiet loglevel=0 panic=-1 mitigations=off' </dev/null | tee log | grep -a --line-buffered -o 'guest: .*' || true
 grep -aq 'guest: passed' log || stop "the sidecar has failed. The end of the console:"$'\n'"$(tail -n 30 log)"

@@ -8,7 +8,7 @@ import { execFile } from 'node:child_process';
 import fs from 'node:fs';
 import { promisify } from 'node:util';
 import type { Process } from '../../../../cli/install/archive.ts';
-import { resourcesFor } from '../../../../lib/inject/sidecar-resources.ts';
+import { LEAST_MEMORY_MIB } from '../../../../lib/inject/sidecar-resources.ts';
 import { type Assign, MAX_REVISION_BYTES } from '../../../../lib/protocol/protocol.ts';
 import { anAssignment } from '../../../../sidecar/testing/operator-double.ts';
 import { aPod } from '../../../../sidecar/testing/pod.ts';
@@ -16,9 +16,7 @@ import { aPod } from '../../../../sidecar/testing/pod.ts';
 const GROUP = '/sys/fs/cgroup/sidecar';
 const readMib = (file: string) => Math.ceil(Number(fs.readFileSync(`${GROUP}/${file}`)) / 2 ** 20);
 
-const volumes = [{ sources: [{ source: 'configmaps/web' }] }];
-const injected = resourcesFor({ spec: { containers: [] } } as never, volumes as never, 1, {});
-const limitMib = Number.parseInt(`${process.env['LIMIT_MIB'] || injected.limits?.memory}`, 10);
+const limitMib = Number(process.env['LIMIT_MIB'] || LEAST_MEMORY_MIB);
 const swaps = Number(process.env['SWAPS']);
 
 fs.writeFileSync('/sys/fs/cgroup/cgroup.subtree_control', '+memory');
