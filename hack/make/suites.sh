@@ -15,7 +15,7 @@ nodes      nodes        cluster   Fill, kill, reboot and drain nodes (ONLY=drain
 platforms  platforms    go        Imitate the rules of OpenShift, AKS and others (ONLY=registry)
 platforms  compat       go        Run the main tests on another Kubernetes (VERSION=1.37.3)
 platforms  conformance  go        Run the workload tests of Kubernetes (ONLY="conformance deployment")
-platforms  cgroups      cluster   Swap large revisions under cgroup v2, in an emulator (LIMIT_MIB=40, SWAPS=50)
+platforms  cgroups      cluster   Swap large revisions under cgroup v2, in an emulator (LIMIT_MIB=104, SWAPS=50)
 upgrade    upgrade      cluster   Upgrade the operator, and roll it back, during rollouts (OLDER=v0.1.0, ONLY=helm)
 package    package      cluster   Install from `npm pack`, from a Git URL, and from the files of a release (ONLY=release)
 attack     attack       cluster   Attack the operator as a tenant, an app and a stranger (ONLY=windows)
@@ -274,6 +274,7 @@ part_programs() {
   node --test test/third-party/programs/main.ts || failed=1
   node --test --test-timeout=900000 test/third-party/programs/profiles.test.ts || failed=1
   node --test test/third-party/programs/commands/programs.test.ts || failed=1
+  NODES=3 progress 'two more nodes, for a DaemonSet' add_nodes programs
   node --test test/third-party/programs/auto.test.ts || failed=1
 }
 

@@ -49,7 +49,7 @@ export async function openAutoShop(stage: Stage, options: Options = {}) {
   const wait = () =>
     plugin(['wait', name, '-n', stage.namespace, '--timeout=14m'], { maxMs: 900_000 });
   const workload = (count: number) =>
-    workloadOf('web', { kind, replicas: count, more: { template: buildTemplate(options) } });
+    workloadOf('web', { kind, more: buildSpec(kind, count, buildTemplate(options)) });
   const policyName = handle ? 'web' : name.replace('/', '-');
 
   if (isAuto)
@@ -68,11 +68,13 @@ export async function openAutoShop(stage: Stage, options: Options = {}) {
     /** `running` is what the pods themselves answer when the pipeline has ended. */
     async edit(changes: Partial<Values>) {
       const before = shop.pods().map(({ metadata }) => metadata.uid);
+      const { rollout } = shop.status(policyName);
       values = { ...values, ...changes };
       await shop.apply(...buildSources(values));
       const { status: exitCode, stderr } = await wait();
       assert.notEqual(exitCode, 6, stderr);
-      if (exitCode === 1)
+      // A fleet can stop an edit before its rollout begins.
+      if (exitCode === 1 && shop.status(policyName).rollout !== rollout)
         await shop.wait('a rollback', () => shop.status(policyName).outcome === 'RolledBack');
       await shop.isWhole(replicas);
       const left = new Set(shop.pods().map(({ metadata }) => metadata.uid));
@@ -106,6 +108,16 @@ function buildTemplate({ probe, startSeconds = 0, checksSymlink }: Options) {
   }));
   const volumes = [...spec.volumes, { name: 'db', secret: { secretName: 'db' } }];
   return { metadata, spec: { ...spec, containers, volumes } };
+}
+
+/** A DaemonSet has a pod on each node, or none. */
+function buildSpec(kind: string, replicas: number, template: ReturnType<typeof buildTemplate>) {
+  if (kind !== 'DaemonSet') return { replicas, template };
+  const nodeSelector = { 'kubernetes.io/os': replicas === 0 ? 'none' : 'linux' };
+  return {
+    replicas: undefined,
+    template: { ...template, spec: { ...template.spec, nodeSelector } },
+  };
 }
 
 function buildPolicy(kind: string, className: string, handle: object): object {
