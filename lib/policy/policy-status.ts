@@ -32,6 +32,7 @@ import { countPodsIn, type VerdictGroup } from '../model/verdicts.ts';
 import type { ObservedSource } from '../sources/read.ts';
 import type { SourceRef } from '../sources/revisions.ts';
 import { cut, shortenDigests } from '../text/cut.ts';
+import { pickFields } from '../text/json.ts';
 import { countReads } from './count-reads.ts';
 import { sayStatus } from './explain.ts';
 
@@ -207,16 +208,13 @@ function countPods({
   );
   const outcomes = { applied: 0, confirmed: 0, told: 0, refused: 0 };
   const { protectedCount, failing, verdicts } = publicStatus;
-  const judged = {
+  const counts = {
+    ...outcomes,
     protected: protectedCount,
     failing: failing.length,
     upToDate: countPodsIn(verdicts, 'Runs'),
     lacking: countPodsIn(verdicts, 'Lacks'),
     unknown: countPodsIn(verdicts, 'Unknown'),
-  };
-  const counts = {
-    ...outcomes,
-    ...judged,
     managed: 0,
     connected: 0,
     total: pods.length + departing,
@@ -299,6 +297,9 @@ type Public =
   | 'startedAt'
   | 'bakeStartedAt';
 
+/** The fields of a wave that the status stores as they are. */
+const SAME_IN_WAVE = ['pods', 'gates', 'clauses', 'finding', 'shortened'] as const;
+
 /** Reads the planner's progress from a status. Returns null if the policy was never planned. */
 export function progressOf(status: ReloadPolicyStatus | undefined): Progress | null {
   if (status?.rollout === undefined) return null;
@@ -316,19 +317,13 @@ export function progressOf(status: ReloadPolicyStatus | undefined): Progress | n
     wave: (status.wave ?? 1) - 1,
     startedAt: parseTime(status.startTime),
     bakeStartedAt: parseTime(status.bakeStartTime),
-    waves: (status.waves ?? []).map(
-      ({ upTo, pods, openTime, passTime, approvedBy, gates, clauses, finding, shortened }) => ({
-        upTo: shareOf(upTo),
-        pods,
-        openedAt: Date.parse(openTime),
-        passedAt: parseTime(passTime),
-        ...(finding && { finding }),
-        ...(shortened && { shortened }),
-        approvedBy: approvedBy ?? null,
-        ...(gates !== undefined && { gates }),
-        ...(clauses && { clauses }),
-      }),
-    ),
+    waves: (status.waves ?? []).map((wave) => ({
+      ...pickFields(wave, SAME_IN_WAVE),
+      upTo: shareOf(wave.upTo),
+      openedAt: Date.parse(wave.openTime),
+      passedAt: parseTime(wave.passTime),
+      approvedBy: wave.approvedBy ?? null,
+    })),
     quarantined: (status.quarantined ?? []).map(
       ({ failureTime, reason, rollout = 0, final: isFinal, ...entry }) => ({
         ...entry,
@@ -403,19 +398,13 @@ function cutTexts<T>(value: T): T {
 
 export function wavesOf({ waves }: Progress): NonNullable<ReloadPolicyStatus['waves']> {
   // Repeated edits of a policy can open more waves than the CRD allows.
-  return waves
-    .slice(-WAVES_MAX)
-    .map(({ upTo, pods, openedAt, passedAt, approvedBy, gates, clauses, finding, shortened }) => ({
-      upTo: String(upTo),
-      pods,
-      openTime: timeOf(openedAt),
-      ...(passedAt !== null && { passTime: timeOf(passedAt) }),
-      ...(finding && { finding }),
-      ...(shortened && { shortened }),
-      ...(approvedBy !== null && { approvedBy: cut(approvedBy, APPROVED_BY_MAX) }),
-      ...(gates !== undefined && { gates }),
-      ...(clauses && { clauses }),
-    }));
+  return waves.slice(-WAVES_MAX).map(({ upTo, openedAt, passedAt, approvedBy, ...wave }) => ({
+    ...pickFields(wave, SAME_IN_WAVE),
+    upTo: String(upTo),
+    openTime: timeOf(openedAt),
+    ...(passedAt !== null && { passTime: timeOf(passedAt) }),
+    ...(approvedBy !== null && { approvedBy: cut(approvedBy, APPROVED_BY_MAX) }),
+  }));
 }
 
 /** Parses a wave's `upTo`. The status stores both `3` and `25%` as strings. */
