@@ -34,12 +34,14 @@ export function findStillLeaving(
   policies: readonly ReloadPolicy[],
   pods: readonly Pick<Pod, 'name' | 'phase' | 'slot' | 'managed' | 'sidecars'>[],
 ): string | null {
-  const pod = pods
-    .filter(({ phase }) => phase !== 'ended')
-    .find(({ slot, managed, sidecars }) => slot !== undefined || managed || sidecars !== undefined);
+  const pod = pods.find((it) => it.phase !== 'ended' && hasPinOrSidecar(it));
   if (pod !== undefined) return `pod/${pod.name}`;
   const policy = policies.find(
     (it) => (isGenerated(it) || it.spec.mode === 'Leave') && !hasLeft(it),
   );
   return policy === undefined ? null : `reloadpolicy/${policy.metadata.name}`;
+}
+
+export function hasPinOrSidecar(pod: Pick<Pod, 'slot' | 'managed' | 'sidecars'>): boolean {
+  return pod.slot !== undefined || pod.managed || pod.sidecars !== undefined;
 }

@@ -15,6 +15,7 @@ import { FINDINGS } from '../../lib/model/public-status.ts';
 import type { Millis, Plan, Progress } from '../../lib/model/situation.ts';
 import { earliest, latest } from '../../lib/model/words.ts';
 import { findFleetMistake } from '../../lib/policy/fleet-membership.ts';
+import { hasPinOrSidecar } from '../../lib/policy/plan-role-binding.ts';
 import { buildStatus, type StatusFacts } from '../../lib/policy/policy-status.ts';
 import { FEW_FILES, maxFilesIn } from '../../lib/sources/content.ts';
 import { joinBounds } from '../../lib/workloads/namespace-limits.ts';
@@ -209,6 +210,16 @@ async function writeStatus(
   return written;
 }
 
+const TESTED_FIELDS = [
+  'observedGeneration',
+  'phase',
+  'message',
+  'stableRevision',
+  'candidateRevision',
+  'rollout',
+  'wave',
+] as const;
+
 /**
  * The fields that the patch tests, to detect a concurrent write. A test of resourceVersion would
  * let frequent annotation writes block every status write. A test of the whole status would fail on
@@ -218,39 +229,18 @@ function statusPreconditions(
   status: ReloadPolicyStatus | undefined,
 ): Readonly<Record<string, unknown>> {
   if (status === undefined) return { '/status': null };
-  const {
-    memory,
-    observedGeneration,
-    phase,
-    message,
-    stableRevision,
-    candidateRevision,
-    rollout,
-    wave,
-  } = status;
+  const { memory, message = '' } = status;
   // The API server compares JSON as text, and escapes some characters only in its own copy. A test
   // of such a message would never hold.
-  const mayBeEscaped = /[^ -~]|[<>&]/.test(message ?? '');
-  const testedFields = {
-    observedGeneration,
-    phase,
-    ...(!mayBeEscaped && { message }),
-    stableRevision,
-    candidateRevision,
-    rollout,
-    wave,
-  };
+  const mayBeEscaped = /[^ -~]|[<>&]/.test(message);
+  const tested = TESTED_FIELDS.filter((field) => field !== 'message' || !mayBeEscaped);
   // The API server cannot test a field of an object that is absent.
   const counters =
     memory === undefined
       ? { memory }
       : { 'memory/epoch': memory.epoch, 'memory/writes': memory.writes };
-  return Object.fromEntries(
-    Object.entries({ ...testedFields, ...counters }).map(([field, value]) => [
-      `/status/${field}`,
-      value ?? null,
-    ]),
-  );
+  const values = [...tested.map((field) => [field, status[field]]), ...Object.entries(counters)];
+  return Object.fromEntries(values.map(([field, value]) => [`/status/${field}`, value ?? null]));
 }
 
 /**
@@ -407,8 +397,4 @@ export function listKnownTemplates({
     for (const [name = '', pods] of Map.groupBy(selected, templateOfPod))
       if (!knownTemplates.includes(name) && !pods.some(hasPinOrSidecar)) names.delete(name);
   return names.size <= TEMPLATES_MAX ? [...names].toSorted() : [];
-}
-
-function hasPinOrSidecar({ slot, managed, sidecars }: Pod): boolean {
-  return slot !== undefined || managed || sidecars !== undefined;
 }
