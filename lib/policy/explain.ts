@@ -50,19 +50,17 @@ export function explain(policy: Explained, evidence: Evidence = {}): Explanation
   if (status.phase === 'Healthy') return explainSuccess(statements, remarks);
 
   const main = findMain(statements, status);
-  const others = statements.filter((it) => it !== main);
+  const others = [...statements.flatMap((it) => (it === main ? [] : it.clauses)), ...remarks];
   const next = sayNextStep(policy, statements, evidence);
   if (status.phase === 'Progressing' && !isFailure(main)) {
     const [first, ...rest] = main.clauses;
-    const details = [...rest, ...others.flatMap(({ clauses }) => clauses), ...remarks];
     const what = withPeriod(`${sayProgress(main, status)}: ${first?.text ?? ''}`);
-    return { what, why: null, next, details: toDetails(details) };
+    return { what, why: null, next, details: toDetails([...rest, ...others]) };
   }
 
   const { why, rest } = sayWhy(main, evidence.appLine);
-  const details = [...rest, ...others.flatMap(({ clauses }) => clauses), ...remarks];
   const what = isFailure(main) ? sayFailure(main, status) : sayStop(main, status);
-  return { what, why, next, details: toDetails(details) };
+  return { what, why, next, details: toDetails([...rest, ...others]) };
 }
 
 /** Whether the cause of the failure is to be found in the log of a pod. */
@@ -259,9 +257,8 @@ function explainOutcome(outcome: Outcome, message: string): Explanation {
   const clauses = readClauses(readOldMessage(outcome, shortenDigests(message))).flatMap(
     splitSentences,
   );
-  if (outcome === 'Succeeded')
-    return explainSuccess([{ code: outcome, reason: null, clauses }], []);
   const main = { code: outcome, reason: null, clauses };
+  if (outcome === 'Succeeded') return explainSuccess([main], []);
   const { why, rest } = sayWhy(main, undefined);
   return { what: OUTCOMES[outcome], why: why || null, next: null, details: toDetails(rest) };
 }

@@ -47,12 +47,9 @@ export function sayNextStep(
   const { name, namespace } = metadata;
   const given = { policy: name, namespace, frozenNamespace: memory?.frozenNamespace, isRefused };
   const step = repair ?? revert ?? COMMANDS[chosen.command]({ ...chosen, ...given });
-  const mayBeIntended = isAboutFailure(facts) && hasOnlyErrorsGateFailed(status, statements);
+  const isAboutFailure = chosen.command === 'abort' || (chosen.command === 'fix' && isRefused);
+  const mayBeIntended = isAboutFailure && hasOnlyErrorsGateFailed(status, statements);
   return mayBeIntended ? `${step}; ${sayIfIntended(metadata, isRefused)}` : step;
-}
-
-function isAboutFailure({ command, isRefused }: Choice & RevertFacts): boolean {
-  return command === 'abort' || (command === 'fix' && isRefused);
 }
 
 function sayIfIntended({ name, namespace }: Explained['metadata'], isRefused: boolean): string {

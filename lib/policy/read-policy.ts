@@ -332,13 +332,11 @@ export function inherit({ spec, overrides }: OwnSpec, classOf: ClassLookup): Inh
   const { className } = spec;
   if (className === undefined) return { spec, classFault: undefined };
   const found = classOf(className);
+  const refuse = (classFault: string) => ({ spec, classFault });
   if (found === undefined)
-    return {
-      spec,
-      classFault: `there is no ReloadClass ${className}: create it, or name another class`,
-    };
+    return refuse(`there is no ReloadClass ${className}: create it, or name another class`);
   if (found instanceof Problem)
-    return { spec, classFault: `ReloadClass ${className} is not valid: ${found.message}` };
+    return refuse(`ReloadClass ${className} is not valid: ${found.message}`);
   const {
     profiles: _,
     fleet: _fleet,
@@ -353,10 +351,9 @@ export function inherit({ spec, overrides }: OwnSpec, classOf: ClassLookup): Inh
       ? Gates.safeParse(effective.gates).error?.issues[0]
       : undefined;
   if (clash === undefined) return { spec: effective, classFault: undefined };
-  return {
-    spec,
-    classFault: `the gates of this policy and of ReloadClass ${className} do not fit together: ${clash.message}`,
-  };
+  return refuse(
+    `the gates of this policy and of ReloadClass ${className} do not fit together: ${clash.message}`,
+  );
 }
 
 /**
