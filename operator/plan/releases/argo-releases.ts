@@ -62,49 +62,30 @@ export function isEditOfArgoRelease(snapshot: Snapshot): boolean {
   return snapshot.releases.filter(awaitsPromotion).some(needsEdit);
 }
 
-/** What Argo is doing with green, as far as it concerns the edit that is in the sources. */
-type GreenState =
-  /** Each Ready pod has the edit, or started just before it in the same `helm upgrade`. */
-  | 'provesThisEdit'
-  /** A Ready pod has older content. The edit would skip the steps that this content has passed. */
-  | 'provesOtherContent'
-  /** No pod is Ready yet, so Argo has proved nothing. */
-  | 'starting'
-  /** No pod is Ready, and one fails. The edit may be its fix. */
-  | 'failing'
-  /** Green has run with other content, and its pods are away, for example after a drain. */
-  | 'interrupted';
-
-const TAKES_EDIT: Readonly<Record<GreenState, boolean>> = {
-  provesThisEdit: true,
-  provesOtherContent: false,
-  starting: true,
-  failing: true,
-  interrupted: false,
-};
-
-/** Whether the sources' edit joins green. Otherwise it waits for the end of Argo's release. */
-export function takesEdit(facts: Facts, release: NewRelease): boolean {
-  return TAKES_EDIT[findGreenState(facts, release)];
-}
-
-function findGreenState(facts: Facts, { template, triedWith }: NewRelease): GreenState {
+/**
+ * Whether the sources' edit joins green. Otherwise it waits for the end of Argo's release.
+ *
+ * | Green's pods                                              | The edit                         |
+ * | --------------------------------------------------------- | -------------------------------- |
+ * | all Ready ones have the edit, or came in the same upgrade | joins                            |
+ * | a Ready one has older content                             | waits: it would skip their steps |
+ * | none is Ready, and one fails                              | joins: it may be the fix         |
+ * | have run other content, and are away, as after a drain    | waits                            |
+ * | are starting                                              | joins: Argo has proved nothing   |
+ */
+export function takesEdit(facts: Facts, { template, triedWith }: NewRelease): boolean {
   const edit = liveRevision(facts.source);
   const cameTogether = cameWithEdit(template, facts);
   const pods = facts.situation.pods.filter((pod) => pod.template === template.name);
   const ready = pods.filter((pod) => pod.ready);
-  if (ready.length > 0) {
-    const hasEdit = (pod: TargetPod) => isPinnedTo(pod, edit) || pod.running?.revision === edit;
-    const hasJustMissedEdit = (pod: TargetPod) =>
-      cameTogether && isSince(pod.bornAt, template.since);
-    const isAllOfThisEdit = ready.every((pod) => hasEdit(pod) || hasJustMissedEdit(pod));
-    return isAllOfThisEdit ? 'provesThisEdit' : 'provesOtherContent';
-  }
-  if (pods.some((pod) => isFailing(pod, facts))) return 'failing';
+  const hasEdit = (pod: TargetPod) => isPinnedTo(pod, edit) || pod.running?.revision === edit;
+  const hasJustMissedEdit = (pod: TargetPod) => cameTogether && isSince(pod.bornAt, template.since);
+  if (ready.length > 0) return ready.every((pod) => hasEdit(pod) || hasJustMissedEdit(pod));
+  if (pods.some((pod) => isFailing(pod, facts))) return true;
   // A template has a record once it has been tried, or has passed without an edit.
   const hasRecord = facts.state.releases.some((it) => it.template === template.name);
   const hasRunOtherContent = hasRecord && triedWith !== edit && !cameTogether;
-  return hasRunOtherContent ? 'interrupted' : 'starting';
+  return !hasRunOtherContent;
 }
 
 /** Whether we leave the pod alone, while our part of the release is not open. */
