@@ -10,7 +10,13 @@
  */
 
 import { isNextStartAsked } from '../../../lib/model/delivery.ts';
-import { countPodsIn, traitsOfVerdict, type VerdictEffect } from '../../../lib/model/verdicts.ts';
+import { type Finding } from '../../../lib/model/public-status.ts';
+import {
+  countPodsIn,
+  traitsOfVerdict,
+  type VerdictEffect,
+  type VerdictGroup,
+} from '../../../lib/model/verdicts.ts';
 import { type StatusFacts, type Summary, whyInactive, withFinding } from './check-phase.ts';
 import { findOldVariable, hasChosenNextStart } from './live-source-edits.ts';
 
@@ -19,25 +25,17 @@ export function checkVerdicts(summary: Summary, facts: StatusFacts): Summary {
   if (summary.phase !== 'Healthy' || whyInactive(progress).length > 0) return summary;
   const withEffect = (wanted: VerdictEffect) =>
     verdicts.filter((it) => traitsOfVerdict(it).effect === wanted);
-  const say = (effect: VerdictEffect) =>
-    withEffect(effect)
-      .map(({ message }) => message)
-      .join('; ');
+  const report = (reason: Finding['reason'], groups: readonly VerdictGroup[]) =>
+    withFinding(summary, { reason, text: groups.map(({ message }) => message).join('; ') });
 
   const lacking = withEffect('RestartNeeded');
   const isChosen = lacking.every(({ reason }) => isAsked(reason, facts));
-  if (!isChosen) {
-    const finding = { reason: 'RestartNeeded', text: say('RestartNeeded') } as const;
-    return { ...withFinding(summary, finding), phase: 'Paused' };
-  }
-  if (withEffect('Loading').length > 0) {
-    const finding = { reason: 'Loading', text: say('Loading') } as const;
-    return { ...withFinding(summary, finding), phase: 'Progressing' };
-  }
+  if (!isChosen) return { ...report('RestartNeeded', lacking), phase: 'Paused' };
+  const loading = withEffect('Loading');
+  if (loading.length > 0) return { ...report('Loading', loading), phase: 'Progressing' };
   // The planner's own reason says that an edit waits for the next pod.
   if (lacking.some(({ reason }) => reason === 'NextStart')) return summary;
-  if (lacking.length > 0)
-    return withFinding(summary, { reason: 'StartedBeforeEdit', text: say('RestartNeeded') });
+  if (lacking.length > 0) return report('StartedBeforeEdit', lacking);
 
   // A gap says more than that its pods are unknown.
   const unknown = countPodsIn(withEffect('Unconfirmed'), 'Unknown');

@@ -20,7 +20,7 @@ import {
 import type { StatusFacts } from './check-phase.ts';
 import { findLiveEdit, findOldVariable } from './live-source-edits.ts';
 import { createLeftoverTest } from './protection-gaps.ts';
-import { adviseOnVerdict } from './verdict-advice.ts';
+import { ADVICE } from './verdict-advice.ts';
 
 type Facts = Omit<StatusFacts, 'verdicts'>;
 type Judged = { readonly pod: TargetPod; readonly verdict: PodVerdict };
@@ -84,11 +84,11 @@ function describeGroup(code: VerdictCode, group: readonly Judged[], facts: Facts
   const pods = group.map(({ pod }) => pod).toSorted(byName);
   const keys = group.flatMap(({ verdict }) => verdict.keys ?? []).map((key) => ({ key }));
   const [source] = group.flatMap(({ verdict }) => verdict.source ?? []).toSorted();
-  const next = adviseOnVerdict(code, { pods, source }, facts);
+  const next = ADVICE[code]?.({ pods, source }, facts);
   return {
     ...counted,
     names: pods.map(({ name }) => name),
     message: `${count} ${say(source?.replace('/', ' ') ?? sayKeys(keys))}`,
-    ...(next !== null && { next }),
+    ...(next !== undefined && { next }),
   };
 }

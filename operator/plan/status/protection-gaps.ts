@@ -17,6 +17,7 @@ import { sayNames } from '../../../lib/model/first-names.ts';
 import type { Finding } from '../../../lib/model/public-status.ts';
 import { sayReasons } from '../../../lib/model/reasons.ts';
 import type { Millis, Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import { type StartupSource } from '../../../lib/model/source-table.ts';
 import type { VerdictGroup } from '../../../lib/model/verdicts.ts';
 import { byName, followsLiveSources } from '../pods/index.ts';
 import type { PodVitals } from './reported-health.ts';
@@ -51,10 +52,7 @@ export const GAP_EFFECTS = {
 export type Gap = Finding & { readonly reason: keyof typeof GAP_EFFECTS };
 
 /** `values` has a digest for each of the source's last contents, oldest first. */
-export type StartupValues = {
-  readonly source: string;
-  readonly values: readonly { readonly digest: string; readonly since: Millis }[];
-};
+export type StartupValues = Pick<StartupSource, 'source' | 'values'>;
 
 /** Observations that only the status needs. No step of a rollout reads them. */
 export type StatusInput = {
@@ -280,10 +278,9 @@ function findUnmanagedPods(pods: readonly TargetPod[], input: StatusInput): read
     leftOut.filter(({ uid }) => isOlderThanPolicy(uid, input)),
     (pod) => sayHowToAddSidecar(pod, input),
   );
-  const older = [...byRemedy.values()].flatMap((group) => {
-    const remedy = group[0] && sayHowToAddSidecar(group[0], input);
-    return remedy ? sayPods('Unmanaged', group, pods, 'have no sidecar yet', remedy) : [];
-  });
+  const older = [...byRemedy].flatMap(([remedy, group]) =>
+    sayPods('Unmanaged', group, pods, 'have no sidecar yet', remedy),
+  );
   const others = leftOut.filter(({ uid }) => !isOlderThanPolicy(uid, input));
   const why = explainLeftOut(others, input);
   return [...older, ...sayPods('Unmanaged', others, pods, 'are not protected', why)];

@@ -17,7 +17,7 @@ const readLog: Advice = ({ pods }, { input }) =>
   `to see what the app has logged, run kubectl logs ${pods[0]?.name} -n ${input.namespace}`;
 
 /** Null if there is nothing to do, or if another message has the advice. */
-const ADVICE: Readonly<Record<VerdictCode, Advice | null>> = {
+export const ADVICE: Readonly<Record<VerdictCode, Advice | null>> = {
   Unread: (affected, facts) =>
     adviseOnFailedStart(affected, facts) ?? adviseLaterAndNow(affected, facts),
   OldVariable: adviseRestart,
@@ -49,14 +49,6 @@ const ADVICE: Readonly<Record<VerdictCode, Advice | null>> = {
   Confirmed: null,
   Started: null,
 };
-
-export function adviseOnVerdict(
-  code: VerdictCode,
-  affected: Affected,
-  facts: Facts,
-): string | null {
-  return ADVICE[code]?.(affected, facts) ?? null;
-}
 
 function adviseToConfirm(fields: string, facts: Facts): string {
   // The operator would overwrite an edit of a generated policy.
