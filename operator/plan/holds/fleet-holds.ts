@@ -38,12 +38,8 @@ export function holdStartByFleet(snapshot: Snapshot): Hold | null {
   const { fleet, source, stable } = snapshot;
   if (fleet === undefined || source.kind !== 'present' || stable === null) return null;
   if (isRevert(snapshot, source.revision)) return null;
-  return holdRevision(
-    snapshot,
-    fleet,
-    source.revision,
-    hasNewUrgentMark(snapshot) ? 'stop' : 'all',
-  );
+  const obeys = hasNewUrgentMark(snapshot) ? 'stop' : 'all';
+  return holdRevision(snapshot, fleet, source.revision, obeys);
 }
 
 /** Pauses a rollout whose change has failed elsewhere, or that needs room again after a hold. */
@@ -75,15 +71,15 @@ function holdRevision(
 ): Hold | null {
   if (isNeverHeld(snapshot, fleet, revision)) return null;
   const answers = listAnswers(snapshot, fleet, revision);
-  const holdBy = (kinds: readonly ChangeAnswer['kind'][]) => {
-    const [reason] = answers.filter(({ kind }) => kinds.includes(kind)).flatMap(toReason);
+  const holdBy = (wanted: ChangeAnswer['kind']) => {
+    const [reason] = answers.filter(({ kind }) => kind === wanted).flatMap(toReason);
     return reason === undefined ? null : holdIndefinitely(reason);
   };
   // Two kinds of app do not queue. With NextStart, the next pod may come at any time. An app that
   // is down needs its fix now.
   const isDown = snapshot.pods.length > 0 && snapshot.pods.every((it) => isFailing(it, snapshot));
-  if (obeys === 'stop' || isNextStart(snapshot) || isDown) return holdBy(['stopped']);
-  const byFailure = holdBy(['stopped']) ?? holdBy(['sourceFailed']);
+  if (obeys === 'stop' || isNextStart(snapshot) || isDown) return holdBy('stopped');
+  const byFailure = holdBy('stopped') ?? holdBy('sourceFailed');
   if (byFailure !== null || obeys === 'failures') return byFailure;
 
   if (fleet.fault !== null) return holdIndefinitely({ reason: 'FleetUnusable', text: fleet.fault });

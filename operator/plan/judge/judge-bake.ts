@@ -66,12 +66,8 @@ export function judgeBake(
   const unmeasurable = gates.filter(({ kind }) => kind === 'pause' || kind === 'unknown');
   const until = earliest(gates.map((gate) => gate.until ?? null));
   if (unmeasurable.length === 0) return { ...wait, until };
-  const unknown: Reason[] = [
-    {
-      reason: 'GateUnknown',
-      ...asText(listMessages(unmeasurable.map((it) => sayVerdict(it, 'Gate')))),
-    },
-  ];
+  const why = listMessages(unmeasurable.map((it) => sayVerdict(it, 'Gate')));
+  const unknown: Reason[] = [{ reason: 'GateUnknown', ...asText(why) }];
   if (gates.some(({ kind }) => kind === 'pause')) unknown.push({ reason: 'AwaitingGateFix' });
   return { ...wait, until, reasons: unknown };
 }

@@ -45,15 +45,11 @@ export function judgeGates(view: View): readonly GateVerdict[] {
  */
 export function haveFailedGatesRecovered(view: ActiveView): boolean {
   const failed = view.state.gateFailures.map(({ gate }) => gate);
-  const verdicts = judgeGates(view);
+  const passed = judgeGates(view).filter(({ kind, isUnjudged }) => kind === 'pass' && !isUnjudged);
   return view.policy.gates
     .filter((gate) => failed.includes(gate.name) && !isDryRun(gate))
     .filter(({ name }) => !view.rollout.skippedGates.includes(name))
-    .every(({ name }) =>
-      verdicts.some(
-        ({ gate, kind, isUnjudged }) => gate === name && kind === 'pass' && !isUnjudged,
-      ),
-    );
+    .every(({ name }) => passed.some(({ gate }) => gate === name));
 }
 
 export function isDryRun(gate: Gate): boolean {

@@ -16,8 +16,8 @@ import {
   lastReadyAt,
   UNREADY_MS,
 } from './pod-health.ts';
-import { runsStable } from './pod-revision.ts';
-import { isLate, reloadsInPlace, startedPods } from './state.ts';
+import { runsStable, stablePods } from './pod-revision.ts';
+import { isLate, reloadsInPlace } from './state.ts';
 
 /**
  * The canaries have to stay Ready for this long to prove a cure. After an outage of a shared
@@ -77,7 +77,7 @@ function areCanariesHealthy({ answers }: View, gates: readonly GateVerdict[]): b
 /** More than half of the pods on stable keep failing. */
 export function isStableDown(view: View): boolean {
   if (!view.pods.some((pod) => keepsFailing(pod, view))) return false;
-  const onStable = startedPods(view.pods).filter((pod) => runsStable(pod, view));
+  const onStable = stablePods(view);
   const down = onStable.filter((pod) => keepsFailing(pod, view));
   // One pod that only stopped being Ready may be the leader from which the canary took over.
   const isOnlyUnready = (pod: TargetPod) => hasLostReadiness(pod) && !isCrashing(pod);

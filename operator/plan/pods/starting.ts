@@ -87,7 +87,7 @@ export function describeWait(snapshot: Snapshot, pod: TargetPod): string | null 
 export function sayStartingApps(snapshot: Snapshot, pods: readonly TargetPod[]): Reason | null {
   const awaited = pods.filter((pod) => describeWait(snapshot, pod) !== null);
   if (awaited.length === 0) return null;
-  const text = sentence(awaited.flatMap((pod) => describeWait(snapshot, pod) ?? []).toSorted());
+  const text = sentence(awaited.flatMap((pod) => describeWait(snapshot, pod) ?? []));
   // An app that has passed its probe has most likely started, and will never have the handler.
   const lacksHandler = ({ ready, isUnprobed, refused }: TargetPod) =>
     ready && !isUnprobed && refused?.obstacle === 'Uncaught';

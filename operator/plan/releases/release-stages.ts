@@ -44,9 +44,9 @@ export function blockingReleases(snapshot: Snapshot): readonly Release[] {
 
 /** The release's controller moves the pods at its own pace. */
 export function isUnbounded(release: Release, rollout: Rollout): boolean {
-  const { stage, noWaves, owner, triedWith } = release;
+  const { stage, noWaves, owner } = release;
   // A template that has failed stays held, even if its canary comes back without the sidecar.
-  const hasFailed = owner.ownPace === 'LeftOut' && stage === 'waiting' && triedWith !== null;
+  const hasFailed = owner.ownPace === 'LeftOut' && hasTemplateFailed(release);
   // A Deployment with Recreate has no waves either, but it can wait until its rollout begins.
   const isNeverHeld = owner.ownPace !== undefined && owner.ownPace !== 'Recreate' && !hasFailed;
   if (stage === 'passed' || isNeverHeld) return true;

@@ -78,12 +78,12 @@ function isAppliedAgain(snapshot: Snapshot, failure: Quarantined): boolean {
   if (withdrawn === 'Sources' && revision !== stable) return true;
   // The edit has failed beside an image that was then reverted. It may work in the present pod
   // spec.
-  const isOtherTarget = !isSameTarget(failure, targetOf(snapshot, revision));
+  const isSame = isSameTarget(failure, targetOf(snapshot, revision));
   const isEditAlone = revision !== stable && waitingReleases(snapshot).length === 0;
-  if (isEditAlone && isOtherTarget && !isByPerson(failure.reason)) return true;
+  if (isEditAlone && !isSame && !isByPerson(failure.reason)) return true;
   // The content has stayed, or is stable. So the template has to come again.
   const hasNewTemplate = waitingReleases(snapshot).some((it) => !isFromRolloutRestart(it));
-  return hasNewTemplate && isSameTarget(failure, targetOf(snapshot, revision));
+  return hasNewTemplate && isSame;
 }
 
 /** Ends the refusal, and counts the repeat. */

@@ -29,10 +29,6 @@ export function isPromoted(rollout: Rollout): boolean {
   return findPromoter(rollout) !== null;
 }
 
-export function isAborted(rollout: Rollout): boolean {
-  return findAccepted(rollout, 'abort') !== undefined;
-}
-
 export function findAccepted(
   { actions }: Rollout,
   action: Acknowledged['verb'],

@@ -4,7 +4,6 @@ export {
   findAccepted,
   findApprover,
   findPromoter,
-  isAborted,
   isPromoted,
 } from './accepted-actions.ts';
 export {

@@ -23,7 +23,7 @@ import {
 import { waitingReleases } from '../releases/index.ts';
 import {
   endAs,
-  isAborted,
+  findAccepted,
   lastFailure,
   type PodAnswer,
   pendingEdit,
@@ -94,17 +94,14 @@ function recordOutcome(view: View, stable: Revision, answers: readonly PodAnswer
     ...answers.flatMap((it) => (it.kind === 'failed' ? it.failure : [])),
     ...sayRefusedInlineConfig(view),
   ];
-  if (failures.length === 0) {
-    const outcome = isAborted(rollout) ? 'Aborted' : 'RolledBack';
-    return { ...state, rollout: endAs(rollout, { kind: 'Idle', outcome }), reasons };
-  }
+  const outcomeIfBack = findAccepted(rollout, 'abort') ? 'Aborted' : 'RolledBack';
+  const outcome = failures.length > 0 ? 'RollbackFailed' : outcomeIfBack;
+  const ended = { ...state, rollout: endAs(rollout, { kind: 'Idle', outcome }), reasons };
+  if (failures.length === 0) return ended;
+  const notBack = asText(listMessages(failures));
   return {
-    ...state,
-    rollout: endAs(rollout, { kind: 'Idle', outcome: 'RollbackFailed' }),
-    reasons: [
-      ...reasons,
-      { reason: 'PodsNotBack', revision: stable, ...asText(listMessages(failures)) },
-    ],
+    ...ended,
+    reasons: [...reasons, { reason: 'PodsNotBack', revision: stable, ...notBack }],
   };
 }
 

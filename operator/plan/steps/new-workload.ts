@@ -24,7 +24,7 @@ export function adoptForNewWorkload(view: View): State | null {
   const isStored = kept.includes(revision);
   if (revision === stable || !isStored) return null;
   const refusal = findRefusal(storeState(state), revision, newWorkload.formerSpecs);
-  const staysRefused = refusal !== null && appliesTo(refusal, newWorkload.specs);
+  const staysRefused = refusal?.specs.length === 0 || refusal?.specs.includes(newWorkload.specs);
   if (staysRefused) return null;
 
   // An unfinished rollout of the deleted workload ends here.
@@ -60,8 +60,4 @@ export function findRefusal(
   // Content that is only suspected was not refused.
   if (isUnproved(failure.reason)) return null;
   return { specs: [...new Set([entry?.specs, lastSpecs])].filter((it) => it !== undefined) };
-}
-
-function appliesTo(refusal: Refusal, specs: string): boolean {
-  return refusal.specs.length === 0 || refusal.specs.includes(specs);
 }

@@ -49,10 +49,12 @@ export function withPodsBehind(
   );
 }
 
+export function findPodsBehind({ pods, stable }: View): readonly TargetPod[] {
+  return startedPods(pods).filter((pod) => pod.running !== null && countedRevision(pod) !== stable);
+}
+
 function describePodsBehind(view: View, stable: Revision): readonly string[] {
-  const behind = startedPods(view.pods).filter(
-    (pod) => pod.running !== null && countedRevision(pod) !== stable,
-  );
+  const behind = findPodsBehind(view);
   const mayReload = currentStop(view) === null && whyReloadsWait(view, behind) === null;
   const keptOffStable = new Set(podsThatSkipStable(view));
   const described = behind.flatMap((pod) =>

@@ -54,6 +54,8 @@ export type Start = {
 export function startRollout(view: View, state: State, start: Start): State {
   const { taken, heldBack } = divideTemplates(view, start);
   const rollout = createRollout(view, start, heldBack);
+  // `trigger.renewalInterval` counts from the first of several renewals that roll out together.
+  const beginsInterval = causeOf(start).renews && !joinsRunningRenewal(view);
   const pending: State = {
     ...state,
     // Stable takes over the pod specs that serve now, so that a rollback returns to those.
@@ -61,7 +63,7 @@ export function startRollout(view: View, state: State, start: Start): State {
     rollout,
     quarantined: quarantineDuring(start, state),
     releases: recordOpened(state, rollout, taken),
-    renewedAt: beginsRenewalInterval(view, start) ? view.now : state.renewedAt,
+    renewedAt: beginsInterval ? view.now : state.renewedAt,
     gateFailures: [],
   };
 
@@ -87,11 +89,6 @@ function divideTemplates(view: View, start: Start) {
 function quarantineDuring(start: Start, { quarantined }: State): State['quarantined'] {
   if (!causeOf(start).takesTemplates) return quarantined;
   return quarantined.filter(({ revision }) => revision !== start.revision);
-}
-
-/** `trigger.renewalInterval` counts from the first of several renewals that roll out together. */
-function beginsRenewalInterval(view: View, start: Start): boolean {
-  return causeOf(start).renews && !joinsRunningRenewal(view);
 }
 
 function createRollout(view: View, start: Start, heldBack: readonly Release[]): ActiveRollout {

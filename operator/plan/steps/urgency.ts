@@ -11,7 +11,7 @@ const MAX_USED_MARKS = 16;
 /** Makes the rollout urgent if its edit has a new mark. The mark may come after the edit. */
 export function followUrgentMark(view: View): State | null {
   if (!hasCandidate(view) || liveRevision(view.source) !== view.candidate) return null;
-  if (findNewMarks(view).length === 0) return null;
+  if (presentMarks(view).every((mark) => view.state.usedMarks.includes(mark))) return null;
   return { ...withMarksUsed(view), rollout: { ...view.rollout, isUrgent: true } };
 }
 
@@ -21,10 +21,6 @@ export function withMarksUsed(view: View): State {
   const present = presentMarks(view);
   const older = usedMarks.filter((mark) => !present.includes(mark));
   return { ...view.state, usedMarks: [...older, ...present].slice(-MAX_USED_MARKS) };
-}
-
-function findNewMarks(view: View): readonly string[] {
-  return presentMarks(view).filter((mark) => !view.state.usedMarks.includes(mark));
 }
 
 function presentMarks({ source }: View): readonly string[] {

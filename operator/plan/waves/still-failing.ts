@@ -57,8 +57,7 @@ function isUnrelatedToChange(pod: TargetPod, view: View): boolean {
 
 /** The pod is not a canary of the previous rollout, by its content or by its template. */
 function mayRunStableTarget(pod: TargetPod, view: View): boolean {
-  const { rollout: previous } = view;
-  const mayHaveCanaries = isActive(previous) || previous.kind === 'Returning';
+  const mayHaveCanaries = view.rollout.kind !== 'Idle';
   // A pod whose content is not known yet may be one of them.
   if (mayHaveCanaries && !hasReported(pod)) return false;
   // A pod of a template that has not passed is our own canary, whatever content it has.
