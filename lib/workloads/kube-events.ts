@@ -40,12 +40,8 @@ const MAX_EVENTS_SIZE = 1 << 20;
  * until its other pods are Ready.
  */
 export function lacksPods({ owner, wanted }: Workload, pods: readonly Pod[]): boolean {
-  const isStatefulSetOrDaemonSet = ownsPodsDirectly(owner);
-  return (
-    isStatefulSetOrDaemonSet &&
-    pods.length < wanted &&
-    pods.every(({ readySince }) => readySince !== undefined)
-  );
+  if (!ownsPodsDirectly(owner) || pods.length >= wanted) return false;
+  return pods.every(({ readySince }) => readySince !== undefined);
 }
 
 export function createRefusals(kube: Pick<Kube, 'list'>, now: () => number = Date.now) {

@@ -1,7 +1,7 @@
 /** Tells from a pod template whether its pods may keep data that is lost when they are replaced. */
 
 import { isSidecarMount } from './pod-marks.ts';
-import type { Mount, PodTemplate, Volume } from './pod-spec.ts';
+import { listMounts, type Mount, type PodTemplate, type Volume } from './pod-spec.ts';
 
 export type LocalData = 'NotEvictable' | 'DataInEmptyDir';
 
@@ -22,9 +22,7 @@ export function findLocalData({ metadata, spec = {} }: PodTemplate = {}): LocalD
 
   // An init container's mount proves nothing: it may render config, or change the owner of data.
   const nativeSidecars = (spec.initContainers ?? []).filter((it) => it.restartPolicy === 'Always');
-  const mounts = [...(spec.containers ?? []), ...nativeSidecars].flatMap(
-    (it) => it.volumeMounts ?? [],
-  );
+  const mounts = listMounts([...(spec.containers ?? []), ...nativeSidecars]);
   const podDisks = new Set(spec.volumes?.filter(isPodDisk).map(({ name }) => name));
   const mayHaveData = (it: Mount) =>
     podDisks.has(it.name) && !it.readOnly && !isSidecarMount(it) && !isScratch(it);

@@ -25,10 +25,7 @@ export type Bounds = {
   readonly max?: number | undefined;
   readonly ratio?: number | undefined;
 };
-export type ContainerBounds = {
-  readonly cpu?: Bounds | undefined;
-  readonly memory?: Bounds | undefined;
-};
+export type ContainerBounds = { readonly [resource in Resource]?: Bounds | undefined };
 
 /** What the operator keeps of a LimitRange. */
 export type LimitRange = { readonly namespace: string; readonly bounds: ContainerBounds };
@@ -48,10 +45,7 @@ export type Resource = (typeof RESOURCES)[number];
 
 export function stripLimitRange({ metadata, spec }: RawLimitRange): LimitRange {
   const items = (spec?.limits ?? []).filter(({ type }) => type === 'Container');
-  const readBounds = (
-    { min, max, maxLimitRequestRatio }: LimitRangeItem,
-    resource: keyof typeof UNIT_SIZES,
-  ) => ({
+  const readBounds = ({ min, max, maxLimitRequestRatio }: LimitRangeItem, resource: Resource) => ({
     min: Math.ceil(parseQuantity(min?.[resource]) / UNIT_SIZES[resource]),
     max: Math.floor(parseQuantity(max?.[resource]) / UNIT_SIZES[resource]),
     ratio: Math.floor(parseQuantity(maxLimitRequestRatio?.[resource])),
@@ -67,12 +61,12 @@ export function stripLimitRange({ metadata, spec }: RawLimitRange): LimitRange {
  * A resource without bounds is left out.
  */
 export function joinBounds(ranges: readonly Pick<LimitRange, 'bounds'>[]): ContainerBounds {
-  const tightestFor = (resource: keyof typeof UNIT_SIZES) =>
-    tightest(ranges.flatMap(({ bounds }) => bounds[resource] ?? []));
-  const joined = { cpu: tightestFor('cpu'), memory: tightestFor('memory') };
-  return Object.fromEntries(
-    Object.entries(joined).filter(([, limits]) => Object.keys(limits).length > 0),
-  );
+  const joined: Partial<Record<Resource, Bounds>> = {};
+  for (const resource of RESOURCES) {
+    const limits = tightest(ranges.flatMap(({ bounds }) => bounds[resource] ?? []));
+    if (Object.keys(limits).length > 0) joined[resource] = limits;
+  }
+  return joined;
 }
 
 function tightest(all: readonly Bounds[]): Bounds {

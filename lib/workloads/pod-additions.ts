@@ -9,6 +9,7 @@ import {
   type Container,
   containersIn,
   isClusterConfig,
+  listMounts,
   type Referring,
   referencesIn,
   type Volume,
@@ -116,8 +117,6 @@ function asWritten(container: Container, fields: Fields | undefined): readonly C
 
 /** Other webhooks mount volumes into our sidecars, too, but not below our folders. */
 function listSidecarVolumes(spec: Referring, folder: string): ReadonlySet<string> {
-  const mounts = containersIn(spec).flatMap(
-    (it) => (isSidecarContainer(it) && it.volumeMounts) || [],
-  );
+  const mounts = listMounts(containersIn(spec).filter(isSidecarContainer));
   return new Set(mounts.filter((it) => it.mountPath.startsWith(folder)).map(({ name }) => name));
 }

@@ -38,6 +38,8 @@ const MAX_EARLIER_ERRORS = 5;
 const TAIL_LINES = LOG_LINES_MAX - MAX_EARLIER_ERRORS;
 
 function isErrorLine(line: string): boolean {
+  // The frames of a stack trace are indented.
+  if (!/^\S/.test(line)) return false;
   return (ERROR_WORDS.test(line) || EXCEPTION.test(line)) && !ACCESS_LOG_LINE.test(line);
 }
 
@@ -49,8 +51,7 @@ const FATAL_WORDS = /\b(emerg|fatal|panic|crit|critical)\b/i;
  * ends with its cause.
  */
 export function findCauseLine(lines: readonly string[]): string | undefined {
-  // The frames of a stack trace are indented.
-  const errors = lines.filter((line) => /^\S/.test(line) && isErrorLine(line));
+  const errors = lines.filter(isErrorLine);
   return (
     errors.find((line) => FATAL_WORDS.test(line)) ??
     errors.findLast((line) => EXCEPTION.test(line)) ??
@@ -130,8 +131,7 @@ async function readTail(kube: LogClient, pod: PodName, query: Query): Promise<st
 function selectLines(text: string, mask: Mask): string[] {
   const all = text.split('\n').filter((line, i, lines) => line.trim() && line !== lines[i - 1]);
   const earlier = all.slice(0, -TAIL_LINES);
-  // The frames of a stack trace are indented.
-  const errors = earlier.filter((line) => /^\S/.test(line) && isErrorLine(line));
+  const errors = earlier.filter(isErrorLine);
   const selected =
     all.length <= LOG_LINES_MAX
       ? all

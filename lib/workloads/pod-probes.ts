@@ -37,7 +37,9 @@ export function readPodProbes(
   // A new pod has passed its readiness probe on its config. A pod with a sidecar gets new config
   // while it is Ready.
   const probed = hasSidecar ? containers.filter(({ readinessProbe }) => readinessProbe) : [];
-  const startupMs = startupMsIn(spec);
+  // Native sidecars start one after another, and then the app's containers start together.
+  const initMs = (spec.initContainers ?? []).reduce((sum, it) => sum + allowedStartupMs(it), 0);
+  const startupMs = initMs + Math.max(0, ...(spec.containers ?? []).map(allowedStartupMs));
   const probes = timeSlowestProbes(
     containers.filter(isOfApp).flatMap(({ livenessProbe }) => livenessProbe ?? []),
     probed.flatMap(({ readinessProbe }) => readinessProbe ?? []),
@@ -48,13 +50,6 @@ export function readPodProbes(
     ...(probes !== null && { probes }),
     ...(probeRequests !== null && { probeRequests }),
   };
-}
-
-/** Native sidecars start one after another, and then the app's containers start together. */
-function startupMsIn({ initContainers = [], containers = [] }: Partial<PodSpec>): number {
-  const initMs = initContainers.reduce((sum, container) => sum + allowedStartupMs(container), 0);
-  const appMs = Math.max(0, ...containers.map(allowedStartupMs));
-  return initMs + appMs;
 }
 
 function allowedStartupMs(container: Container): number {

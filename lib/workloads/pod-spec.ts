@@ -58,6 +58,15 @@ export function containersIn(spec: Referring = {}): readonly Container[] {
   return [...(spec.initContainers ?? []), ...(spec.containers ?? [])];
 }
 
+export function listMounts(containers: readonly Container[]): readonly Mount[] {
+  return containers.flatMap(({ volumeMounts }) => volumeMounts ?? []);
+}
+
+/** The names of the volumes that these containers mount. */
+export function listMountedVolumes(containers: readonly Container[]): ReadonlySet<string> {
+  return new Set(listMounts(containers).map(({ name }) => name));
+}
+
 /** The part of a pod's spec that can refer to ConfigMaps and Secrets. */
 export type Referring = Partial<Pick<PodSpec, 'volumes' | 'initContainers' | 'containers'>>;
 
@@ -65,8 +74,7 @@ export type PodTemplate = { readonly metadata?: Metadata; readonly spec?: Referr
 
 /** Whether a container can write to a PersistentVolumeClaim. */
 export function hasWritableClaim(spec: Referring): boolean {
-  const mounts = containersIn(spec).flatMap((it) => it.volumeMounts ?? []);
-  const mountsByVolume = Map.groupBy(mounts, ({ name }) => name);
+  const mountsByVolume = Map.groupBy(listMounts(containersIn(spec)), ({ name }) => name);
   return (spec.volumes ?? []).some(({ name, persistentVolumeClaim: claim }) => {
     if (claim === undefined || claim.readOnly === true) return false;
     // A claim without a mount is a block device.
@@ -80,11 +88,8 @@ export function hasWritableClaim(spec: Referring): boolean {
  */
 export function readOnceIn(spec: Referring): readonly string[] {
   const all = containersIn(spec);
-  const subPathVolumes = new Set(
-    all.flatMap(({ volumeMounts = [] }) =>
-      volumeMounts.flatMap((it) => (it.subPath || it.subPathExpr ? it.name : [])),
-    ),
-  );
+  const subPathMounts = listMounts(all).filter((it) => it.subPath || it.subPathExpr);
+  const subPathVolumes = new Set(subPathMounts.map(({ name }) => name));
   return referencesIn({
     containers: all,
     volumes: (spec.volumes ?? []).filter(({ name }) => subPathVolumes.has(name)),
@@ -108,8 +113,7 @@ export function variablesIn(spec: Referring): readonly string[] {
  * unused volumes.
  */
 export function requiredItemsIn(spec: Referring): readonly string[] {
-  const mounts = containersIn(spec).flatMap((it) => it.volumeMounts ?? []);
-  const mounted = new Set(mounts.map(({ name }) => name));
+  const mounted = listMountedVolumes(containersIn(spec));
   const keys = new Set<string>();
   const used = (spec.volumes ?? []).filter(({ name }) => mounted.has(name));
   forEachReference({ volumes: used }, (object, { optional, items = [] }: ShownKeys) => {

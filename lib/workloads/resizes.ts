@@ -38,33 +38,26 @@ export function readResizes(
   status: PodStatus,
   before?: Resizes,
 ): Resizes & { readonly status: PodStatus } {
-  const resizables = followResizes(spec, status, before?.resizables);
-  if (resizables.length === 0) return { status };
-  return { status: markResizes(status, resizables), resizables };
-}
-
-function followResizes(
-  spec: Referring,
-  status: PodStatus,
-  before?: readonly Resizable[],
-): readonly Resizable[] {
   const containers = containersIn(spec).filter((it) => listRestarting(it).length > 0);
-  if (containers.length === 0) return [];
-  const [statuses, known] = [byName(allStatuses(status)), byName(before)];
+  if (containers.length === 0) return { status };
+
+  const [statuses, known] = [byName(allStatuses(status)), byName(before?.resizables)];
   // The node has no room for the new size, so the kubelet restarts nothing yet.
   const isPending = findTrueCondition('PodResizePending', status.conditions) !== undefined;
-  return containers.slice(0, MAX_CONTAINERS).map((container) => {
+  const resizables = containers.slice(0, MAX_CONTAINERS).map((container): Resizable => {
     const { name, resources: { requests, limits } = {} } = container;
     const amounts = listRestarting(container).map((it) => [requests?.[it], limits?.[it]]);
     const wanted = shortHash(JSON.stringify(amounts), 8);
     const last = known.get(name) ?? { name, start: undefined, size: wanted, runs: [] };
     const [start] = startsOf([{ running: statuses.get(name)?.state?.running }]);
     if (start === undefined) return last;
+
     const size = start === last.start || isPending ? last.size : wanted;
     const others = last.runs.filter((it) => it !== start);
     const willRestart = size !== wanted && !isPending;
     return { name, start, size, runs: willRestart ? [...others, start].slice(-2) : others };
   });
+  return { status: markResizes(status, resizables), resizables };
 }
 
 function listRestarting({ resizePolicy = [] }: Container): readonly string[] {
