@@ -7,7 +7,7 @@
  * cannot start. A later webhook may still add what is missing, such as the volume of a mount.
  */
 
-import { allContainers, type PodManifest, type Volume } from '../workloads/pod-spec.ts';
+import { allContainers, listMounts, type PodManifest, type Volume } from '../workloads/pod-spec.ts';
 
 /** The name of a volume or a container is a DNS label. */
 const MAX_LABEL_LENGTH = 63;
@@ -24,7 +24,7 @@ export function findPodFault(pod: PodManifest): string | null {
 
   const volumeNames = volumes.map(({ name }) => name);
   const containerNames = all.map(({ name }) => name);
-  const mounts = all.flatMap(({ volumeMounts = [] }) => volumeMounts);
+  const mounts = listMounts(all);
   const names = [...volumeNames, ...containerNames, ...mounts.map(({ name }) => name)];
   if (!names.every((it) => typeof it === 'string' && it.length <= MAX_LABEL_LENGTH))
     return `a container, volume or mount has no name of at most ${MAX_LABEL_LENGTH} characters`;

@@ -11,6 +11,7 @@ import { isUnprotected } from '../model/delivery.ts';
 import { judgeLive } from '../model/live-verdict.ts';
 import type { LiveVerdict, Traits } from '../model/reason-traits.ts';
 import { traitsOf } from '../model/reasons.ts';
+import { findSource } from '../sources/content.ts';
 import { indexReferences, stableName, stableNameFor } from '../sources/revisions.ts';
 import { hasNewChecksums } from '../workloads/checksums.ts';
 import {
@@ -93,12 +94,9 @@ export function isRecreatedByController(
 ): boolean {
   const { owner, controller } = ownerOf(metadata);
   if (owner !== null) return true;
-  return (
-    controller !== undefined &&
-    (status?.memory?.otherWorkloads ?? []).includes(
-      workloadId(controller.kind, controller.name).key,
-    )
-  );
+  if (controller === undefined) return false;
+  const { key } = workloadId(controller.kind, controller.name);
+  return status?.memory?.otherWorkloads?.includes(key) ?? false;
 }
 
 /** The policy replaces pods: for each edit, or for some (`handle.restartOn`). */
@@ -274,9 +272,7 @@ export function conflictWith(
 
   const [sidecarOfOlder, sidecarOfPolicy] = [sidecarOf(older), sidecarOf(policy)];
   const sources = sourcesOf(policy.spec.sources);
-  const sharedSources = sourcesOf(older.spec.sources).filter(({ kind, name }) =>
-    sources.some((it) => it.kind === kind && it.name === name),
-  );
+  const sharedSources = sourcesOf(older.spec.sources).filter((it) => findSource(sources, it));
   for (const pod of sharedPods) {
     const container = alwaysReplacesPods(policy) ? null : sidecarOfPolicy(pod);
     const sharesSidecar =

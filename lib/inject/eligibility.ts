@@ -10,12 +10,14 @@ import { listCommands, type ReloadPolicy } from '../../crds/reload-policy.ts';
 import type { Source } from '../../crds/source.ts';
 import type { Exemption } from '../model/starts.ts';
 import { findSource } from '../sources/content.ts';
+import { mountsAny } from '../workloads/pod-additions.ts';
 import { isSidecarContainer } from '../workloads/pod-marks.ts';
 import {
   allContainers,
   type Container,
   isForGvisor,
   isForWindows,
+  listMountedVolumes,
   type PodManifest,
   usesNodeDns,
   type Volume,
@@ -80,11 +82,7 @@ function checkNames(input: InjectionInput): string | null {
   if (found.kind === 'injected') return null;
   const sidecarVolumes = new Set(ownVolumes(input).map(({ volume }) => volume.name));
   // Several sidecars of one pod share the volumes of the token and the CA.
-  const shared = new Set(
-    allContainers(pod)
-      .filter(isSidecarContainer)
-      .flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)),
-  );
+  const shared = listMountedVolumes(allContainers(pod).filter(isSidecarContainer));
   const taken = pod.spec.volumes?.find(({ name }) => sidecarVolumes.has(name) && !shared.has(name));
   return taken
     ? `the pod has a volume ${taken.name}, and the sidecar needs that name: rename the volume`
@@ -151,6 +149,7 @@ function checkFilledVolumes({ pod, sources, found }: InjectionInput): string | n
  * is taken.
  */
 function checkMountPoints(filled: readonly FilledVolume[]): string | null {
+  const firstSegment = (path: string) => path.split('/', 1)[0];
   for (const { name, sources: mounted, mountPoints } of filled) {
     if (mountPoints === undefined) continue;
     const items = new Map(
@@ -170,10 +169,6 @@ function checkMountPoints(filled: readonly FilledVolume[]): string | null {
   return null;
 }
 
-function firstSegment(path: string): string | undefined {
-  return path.split('/', 1)[0];
-}
-
 /** Refuses a pod whose list of volumes is too long for the sidecar's environment variable. */
 function checkVariableSize(filled: readonly FilledVolume[]): string | null {
   const kib = Math.ceil(Buffer.byteLength(filledVariable(filled)) / 1024);
@@ -191,9 +186,7 @@ function checkInitOnlyReaders({ pod, sources, found }: InjectionInput): string |
   const names = new Set(volumesWithSources(pod, sources).map(({ name }) => name));
   // A reader mounts a source, or takes a variable from one.
   const readers = allContainers(pod).filter(
-    (container) =>
-      container.volumeMounts?.some(({ name }) => names.has(name)) ||
-      checkVariables(container, sources) !== null,
+    (container) => mountsAny(container, names) || checkVariables(container, sources) !== null,
   );
   const apps = new Set(appsOf(pod));
   const [first] = readers;

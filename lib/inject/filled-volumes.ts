@@ -15,6 +15,8 @@ import {
   type Container,
   type Item,
   isLiveVolume,
+  listMountedVolumes,
+  listMounts,
   type Mount,
   type PodManifest,
   type Projection,
@@ -110,51 +112,40 @@ export function filledBy(
   owner?: number,
 ): readonly FilledVolume[] {
   const isOwnerSoleReader = createSoleReaderCheck(pod, owner);
+  const fsGroup = pod.spec.securityContext?.fsGroup;
   return (pod.spec.volumes ?? []).flatMap((volume) => {
     const mounted = shownBy(volume).filter((shown) => findSource(sources, shown));
     if (mounted.length === 0) return [];
-    const adjustMode = createModeAdjuster(
-      pod.spec.securityContext?.fsGroup,
-      isOwnerSoleReader(volume.name),
-    );
-    const mode = adjustMode(
-      (volume.configMap ?? volume.secret ?? volume.projected)?.defaultMode ?? DEFAULT_MODE,
-    );
+    const readers = { fsGroup, isOwnerSoleReader: isOwnerSoleReader(volume.name) };
+    const { defaultMode } = volume.configMap ?? volume.secret ?? volume.projected ?? {};
+    const adjustItem = ({ key, path, mode }: Item): Item => ({
+      key,
+      path,
+      ...(typeof mode === 'number' && { mode: adjustMode(mode, readers) }),
+    });
     const describe = (it: Shown) => ({
       source: pathOfSource(it),
       optional: it.optional ?? false,
-      mode,
-      ...(it.items?.length ? { items: adjustItemModes(it.items, adjustMode) } : {}),
+      mode: adjustMode(defaultMode ?? DEFAULT_MODE, readers),
+      ...(it.items?.length ? { items: it.items.map(adjustItem) } : {}),
     });
     return [{ name: volume.name, sources: mounted.map(describe) }];
   });
 }
 
-function adjustItemModes(items: readonly Item[], adjustMode: (mode: number) => number): Item[] {
-  return items.map(({ key, path, mode }) => ({
-    key,
-    path,
-    ...(typeof mode === 'number' && { mode: adjustMode(mode) }),
-  }));
+/**
+ * Adjusts a file's mode. With an fsGroup, the kubelet makes files readable to owner and group, and
+ * so do we. But the kubelet's files belong to root, and ours to the app's user. PostgreSQL, libpq
+ * and OpenSSH accept root's key with mode 0640, and their own user's key only with 0600. So a file
+ * that is not world-readable loses its group's rights if its owner is the only reader.
+ */
+function adjustMode(mode: number, { fsGroup, isOwnerSoleReader }: Readers): number {
+  const kubeletMode = typeof fsGroup === 'number' ? mode | OWNER_READ | GROUP_READ : mode;
+  const isPrivate = isOwnerSoleReader && (kubeletMode & WORLD_BITS) === 0;
+  return isPrivate ? (kubeletMode & OWNER_BITS) | OWNER_READ : kubeletMode;
 }
 
-/**
- * Returns a function that adjusts a file's mode. With an fsGroup, the kubelet makes files readable
- * to owner and group, and so do we. But the kubelet's files belong to root, and ours to the app's
- * user. PostgreSQL, libpq and OpenSSH accept root's key with mode 0640, and their own user's key
- * only with 0600. So a file that is not world-readable loses its group's rights if its owner is the
- * only reader.
- */
-function createModeAdjuster(
-  fsGroup: number | undefined,
-  isOwnerSoleReader: boolean,
-): (mode: number) => number {
-  return (mode) => {
-    const kubeletMode = typeof fsGroup === 'number' ? mode | OWNER_READ | GROUP_READ : mode;
-    const isPrivate = isOwnerSoleReader && (kubeletMode & WORLD_BITS) === 0;
-    return isPrivate ? (kubeletMode & OWNER_BITS) | OWNER_READ : kubeletMode;
-  };
-}
+type Readers = { readonly fsGroup: number | undefined; readonly isOwnerSoleReader: boolean };
 
 /**
  * Whether all containers that mount a volume run as the owner of its files. It is false for root,
@@ -174,9 +165,7 @@ function createSoleReaderCheck(
     const user = securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser;
     return user === undefined ? !hasOneContainer : user !== owner;
   });
-  const readByOthers = new Set(
-    otherUsersContainers.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)),
-  );
+  const readByOthers = listMountedVolumes(otherUsersContainers);
   return (volume) => !readByOthers.has(volume);
 }
 
@@ -233,13 +222,7 @@ export function filledVolumesIn(text: string): readonly FilledVolume[] | null {
   }
 }
 
-function isFilledVolume({
-  name,
-  sources,
-}: {
-  readonly name?: unknown;
-  readonly sources?: unknown;
-}): boolean {
+function isFilledVolume({ name, sources }: Readonly<Record<string, unknown>>): boolean {
   return typeof name === 'string' && Array.isArray(sources) && sources.every(hasPaths);
 }
 
@@ -284,8 +267,7 @@ export function allFilledBy(
   owner?: number,
 ): readonly FilledVolume[] {
   const filled = alreadyFilled(found);
-  const mounts = allContainers(pod).flatMap(({ volumeMounts = [] }) => volumeMounts);
-  const mountsByVolume = Map.groupBy(mounts, ({ name }) => name);
+  const mountsByVolume = Map.groupBy(listMounts(allContainers(pod)), ({ name }) => name);
   const volumes = [
     ...(found.kind === 'injected' ? found.filled : []),
     ...filledBy(sources, pod, owner),

@@ -12,6 +12,7 @@ import { isSidecarContainer } from '../workloads/pod-marks.ts';
 import { ownerOf } from '../workloads/pod-owner.ts';
 import {
   type Container,
+  listMountedVolumes,
   type PodManifest,
   referencesIn,
   type User,
@@ -241,8 +242,7 @@ export function checkProcessSharing(
 
 function hasAppWithSecret(pod: PodManifest): boolean {
   const containers = appsOf(pod);
-  const mounts = containers.flatMap(({ volumeMounts = [] }) => volumeMounts);
-  const mounted = new Set(mounts.map(({ name }) => name));
+  const mounted = listMountedVolumes(containers);
   const volumes = (pod.spec.volumes ?? []).filter(({ name }) => mounted.has(name));
   return referencesIn({ containers, volumes }).some((source) => source.startsWith('Secret/'));
 }

@@ -25,6 +25,7 @@ import {
 import {
   allContainers,
   type Container,
+  listMounts,
   type PodManifest,
   referencesIn,
   type User,
@@ -213,10 +214,8 @@ function pinnedVolumes({ spec: { volumes = [] } }: PodManifest, policy: ReloadPo
 
 /** The sidecars take their first files from these. One may show the user's own Secret. */
 export function listBootstrapMounts(pod: PodManifest) {
-  return allContainers(pod)
-    .filter(isSidecarContainer)
-    .flatMap(({ volumeMounts = [] }) => volumeMounts)
-    .filter(({ mountPath }) => mountPath.startsWith('/fleet/bootstrap/'));
+  const mounts = listMounts(allContainers(pod).filter(isSidecarContainer));
+  return mounts.filter(({ mountPath }) => mountPath.startsWith('/fleet/bootstrap/'));
 }
 
 export function hasSidecarOf(policy: ReloadPolicy, pod: PodManifest): boolean {

@@ -19,7 +19,7 @@ import {
   type Volume,
 } from '../workloads/pod-spec.ts';
 import { alreadyFilled, findSidecar, shownBy, withOriginalMounts } from './filled-volumes.ts';
-import { bootstrapVolume } from './sidecar-container.ts';
+import { bootstrapVolume, readOnlyAt } from './sidecar-container.ts';
 
 /** `original` is the pod before the injection, with the names of the objects that it reads. */
 export function withLiveVolumes(
@@ -41,12 +41,8 @@ export function withLiveVolumes(
       // The object's real name may end in kustomize's hash: `ConfigMap/web-5d9c7b8f4k`.
       const reference = references.find((it) => withoutHash(it) === keyOfSource(source));
       const objectName = reference?.split('/')[1] ?? source.name;
-      const name = `${LIVE_VOLUME_PREFIX}${i}`;
-      const volume: Volume = bootstrapVolume(name, source, objectName);
-      return {
-        volume,
-        mount: { name, mountPath: `/fleet/live/${pathOfSource(source)}`, readOnly: true },
-      };
+      const volume = bootstrapVolume(`${LIVE_VOLUME_PREFIX}${i}`, source, objectName);
+      return readOnlyAt(`/fleet/live/${pathOfSource(source)}`, volume);
     });
 
   const { env = [], volumeMounts = [] } = found.sidecar;

@@ -209,7 +209,7 @@ export function commandVolumeName(container: string, command: Command): string {
 
 type OwnVolume = { readonly volume: Volume; readonly mount: Mount };
 
-function readOnlyAt(mountPath: string, volume: Volume): OwnVolume {
+export function readOnlyAt(mountPath: string, volume: Volume): OwnVolume {
   return { volume, mount: { name: volume.name, mountPath, readOnly: true } };
 }
 
