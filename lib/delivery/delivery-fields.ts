@@ -96,16 +96,9 @@ function toRefusalGate(program: KnownProgram, uses: readonly SourceUse[]): Refus
 export function findCheckCommand({ programs }: Deliveries): Checker | undefined {
   const program = programs.find(({ profile }) => profile.check?.length);
   if (program === undefined) return undefined;
-  const {
-    container,
-    profile,
-    paths: [config = ''],
-  } = program;
-  return {
-    container,
-    command: profile.check?.map((word) => word.replace('{config}', config)),
-    timeout: '30s',
-  };
+  const [config = ''] = program.paths;
+  const command = program.profile.check?.map((word) => word.replace('{config}', config));
+  return { container: program.container, command, timeout: '30s' };
 }
 
 /**

@@ -115,27 +115,23 @@ function findFlagValue(flags: readonly string[], words: readonly string[]): stri
 /** Whether the program has the source in a directory at, above or below one of its paths. */
 export function readsAsConfig(program: KnownProgram, use: SourceUse): boolean {
   if (isRenderedAtStart(program, use)) return false;
-  const own = use.directories.filter(({ container }) => container === program.container);
-  return own.some(({ path }) =>
-    program.paths.some((it) => isWithin(it, path) || isWithin(path, it)),
-  );
+  const paths = listMountPaths(program, use);
+  return paths.some((path) => program.paths.some((it) => isWithin(it, path) || isWithin(path, it)));
 }
 
 /** The program reads a copy that was made from the source, so a reload misses an edit. */
-export function isRenderedAtStart(program: KnownProgram, { directories }: SourceUse): boolean {
-  const own = directories.filter(({ container }) => container === program.container);
+export function isRenderedAtStart(program: KnownProgram, use: SourceUse): boolean {
   const { templatePaths = [] } = program.profile;
-  return own.some(
-    ({ path }) =>
+  return listMountPaths(program, use).some(
+    (path) =>
       templatePaths.some((it) => isWithin(path, it)) ||
       program.templates.some((it) => isWithin(it, path)),
   );
 }
 
 /** Whether the program is given a path inside the source, such as one of its files. */
-export function needsPathIn(program: KnownProgram, { directories }: SourceUse): boolean {
-  const own = directories.filter(({ container }) => container === program.container);
-  return own.some(({ path }) =>
+export function needsPathIn(program: KnownProgram, use: SourceUse): boolean {
+  return listMountPaths(program, use).some((path) =>
     program.paths.some((it) => isWithin(it, path) && !isWithin(path, it)),
   );
 }
@@ -143,9 +139,17 @@ export function needsPathIn(program: KnownProgram, { directories }: SourceUse): 
 /**
  * Whether the program has the source in one of its directories of trusted keys and certificates.
  */
-export function readsAsTrusted(program: KnownProgram, { directories }: SourceUse): boolean {
-  const own = directories.filter(({ container }) => container === program.container);
-  return own.some(({ path }) => program.profile.trustPaths?.some((it) => isWithin(path, it)));
+export function readsAsTrusted(program: KnownProgram, use: SourceUse): boolean {
+  const { trustPaths = [] } = program.profile;
+  return listMountPaths(program, use).some((path) => trustPaths.some((it) => isWithin(path, it)));
+}
+
+/** The directories in which the program's container has the source. */
+function listMountPaths(
+  { container }: KnownProgram,
+  { directories }: SourceUse,
+): readonly string[] {
+  return directories.filter((it) => it.container === container).map(({ path }) => path);
 }
 
 function isNamedAsReloader({ container, image }: Program): boolean {
