@@ -48,6 +48,12 @@ function filesIn(
   return files;
 }
 
+function encodeFiles(files: readonly SourceFile[], encoding: 'utf8' | 'base64') {
+  return Object.fromEntries(files.map(({ key, bytes }) => [key, bytes.toString(encoding)]));
+}
+
+const isText = ({ bytes }: SourceFile) => isUtf8(bytes);
+
 export const configMap: SourceObject = {
   plural: 'configmaps',
   filesOf: ({ data = {}, binaryData = {} }) => {
@@ -58,15 +64,10 @@ export const configMap: SourceObject = {
   bodyOf: (files) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    data: Object.fromEntries(
-      files
-        .filter(({ bytes }) => isUtf8(bytes))
-        .map(({ key, bytes }) => [key, bytes.toString('utf8')]),
-    ),
-    binaryData: Object.fromEntries(
-      files
-        .filter(({ bytes }) => !isUtf8(bytes))
-        .map(({ key, bytes }) => [key, bytes.toString('base64')]),
+    data: encodeFiles(files.filter(isText), 'utf8'),
+    binaryData: encodeFiles(
+      files.filter((it) => !isText(it)),
+      'base64',
     ),
   }),
 };
@@ -82,7 +83,7 @@ export const secret: SourceObject = {
     apiVersion: 'v1',
     kind: 'Secret',
     type: 'Opaque',
-    data: Object.fromEntries(files.map(({ key, bytes }) => [key, bytes.toString('base64')])),
+    data: encodeFiles(files, 'base64'),
   }),
 };
 
