@@ -103,15 +103,11 @@ export function createFencing(options: FencingOptions) {
     const request = Review.safeParse(parseJson(body)).data?.request;
     if (request === undefined)
       return { status: 400, body: 'no review of a ReplicaSet or of a deleted pod' };
-    if (request.resource.resource === 'pods')
-      return {
-        status: 200,
-        body: buildResponse(request, [], null, await refuseDelete(request, isHurried)),
-      };
-    return {
-      status: 200,
-      body: buildResponse(request, patchOf(request.object ?? {}, await boundSet(request)), null),
-    };
+    const response =
+      request.resource.resource === 'pods'
+        ? buildResponse(request, [], null, await refuseDelete(request, isHurried))
+        : buildResponse(request, patchOf(request.object ?? {}, await boundSet(request)), null);
+    return { status: 200, body: response };
   }
 }
 
@@ -211,15 +207,10 @@ function createSetBounder({ askFailing, isFixed, policies, kube, now }: FencingO
     const before = oldObject == null ? null : stripTemplate(oldObject as unknown as RawTemplate);
     const sizeWithin = (bound: Bound) => boundedSize(bound, size, desired, before?.size ?? 0);
     const withBound = (bound: Bound | null) => {
-      const { [BOUND_LABEL]: _, ...labels } = raw.metadata.labels ?? {};
-      return {
-        ...raw,
-        metadata: {
-          ...raw.metadata,
-          labels: bound === null ? labels : { ...labels, [BOUND_LABEL]: formatBound(bound) },
-        },
-        spec: { ...raw.spec, replicas: bound === null ? size : sizeWithin(bound) },
-      };
+      const { [BOUND_LABEL]: _, ...others } = raw.metadata.labels ?? {};
+      const labels = bound === null ? others : { ...others, [BOUND_LABEL]: formatBound(bound) };
+      const replicas = bound === null ? size : sizeWithin(bound);
+      return { ...raw, metadata: { ...raw.metadata, labels }, spec: { ...raw.spec, replicas } };
     };
     const { owner } = set;
     if (owner?.kind !== 'Deployment') return raw;
@@ -251,10 +242,8 @@ function createSetBounder({ askFailing, isFixed, policies, kube, now }: FencingO
     if (failing !== 'away') return isReconciledBy(failing, policy, set.owner);
     const isUntried = before === null || (before.bound !== undefined && !isFloor(before.bound));
     if (!isUntried || !keepsLiveOut(policy)) return false;
-    const workload = await readOwner(kube, {
-      namespace: policy.metadata.namespace,
-      owner: set.owner,
-    });
+    const { namespace } = policy.metadata;
+    const workload = await readOwner(kube, { namespace, owner: set.owner });
     if (typeof workload === 'string') return false;
     return await wouldBeFenced(policy, { workload, name: set.name }, isFixed);
   }

@@ -19,6 +19,7 @@ import { templateOf } from '../../lib/workloads/templates.ts';
 import { findStart } from './apply-reads.ts';
 import { awaitUntil } from './await-until.ts';
 import { pinCronJobPod } from './cron-jobs.ts';
+import type { ReviewTiming } from './pinning.ts';
 
 /**
  * Returns the policies for one review. A policy whose refused ConfigMaps have all changed is
@@ -27,11 +28,7 @@ import { pinCronJobPod } from './cron-jobs.ts';
 export type NoticeFixes = (
   policies: readonly ReloadPolicy[],
   pod: PodManifest,
-  timing: {
-    readonly isHurried: boolean;
-    readonly isRepeat: boolean;
-    readonly timeLeftMs: () => number;
-  },
+  timing: ReviewTiming,
 ) => Promise<readonly ReloadPolicy[]>;
 
 /** Whether all ConfigMaps of the policy's refused edit have changed, under the pod's names. */

@@ -14,6 +14,7 @@ import {
   pinPod,
   REVISION_ANNOTATION,
 } from '../../lib/inject/pin.ts';
+import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { withoutAdditions } from '../../lib/workloads/pod-additions.ts';
 import { controllerUid, SLOT_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
@@ -55,6 +56,8 @@ export type PinRequest = {
   /** The time until the review must be answered. */
   readonly timeLeftMs?: () => number;
 };
+
+export type ReviewTiming = Required<Pick<PinRequest, 'isHurried' | 'isRepeat' | 'timeLeftMs'>>;
 
 /** The part of a review's time that is reserved for the leader's answer, or for the fallback. */
 const RESERVE_MS = ANSWER_MS + 200;
@@ -124,9 +127,7 @@ async function pinAdditions(
 ): Promise<PodManifest> {
   const { policy, pod } = request;
   const references = new Set(referencesIn(pod.spec));
-  const readsLive = sourcesOfPolicy(policy).some(({ kind, name }) =>
-    references.has(`${kind}/${name}`),
-  );
+  const readsLive = sourcesOfPolicy(policy).some((it) => references.has(keyOfSource(it)));
   if (!readsLive) return pod;
   const answer = await options.askSlot(questionFor({ ...request, dryRun: true }));
   const grant = grantFrom(answer, request, options);
@@ -139,21 +140,15 @@ async function pinAdditions(
  * Builds the question for the leader. Names that are too long for Kubernetes are left out: the API
  * server refuses such a pod later.
  */
-function questionFor({
-  policy: { metadata, spec },
-  pod,
-  dryRun,
-  isHurried,
-  timeLeftMs,
-}: PinRequest): SlotQuestion {
+function questionFor({ policy, pod, dryRun, isHurried, timeLeftMs }: PinRequest): SlotQuestion {
   const { slot, template, refersTo } = SlotQuestion.shape;
   const parsedSlot = slot.safeParse(pod.metadata?.annotations?.[SLOT_ANNOTATION] ?? null);
   const parsedTemplate = template.safeParse(templateOf(pod.metadata ?? {}));
   // The leader needs the pod's references only if the policy names no sources.
-  const references = spec.sources.length > 0 ? [] : referencesIn(withoutAdditions(pod));
+  const references = policy.spec.sources.length > 0 ? [] : referencesIn(withoutAdditions(pod));
   const controller = controllerUid(pod.metadata?.ownerReferences);
   return {
-    policy: metadata.uid,
+    policy: policy.metadata.uid,
     ...(controller !== undefined && { controller }),
     slot: parsedSlot.data ?? null,
     template: parsedTemplate.data ?? null,
