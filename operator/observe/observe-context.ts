@@ -76,7 +76,7 @@ export type ObserveContext = {
   /**
    * The ReplicaSets and ControllerRevisions of a namespace: its current and earlier pod templates.
    */
-  readonly templatesOf: (namespace: string) => readonly Template[];
+  readonly templatesOf: (namespace?: string) => readonly Template[];
   /** Decides which revision a new pod starts with, when the webhook asks. */
   readonly slots: Slots;
   /** Finds the sources of policies that name none, from the references of their pods. */

@@ -97,15 +97,13 @@ export function missingRight(
   { metadata: { namespace }, spec }: Pick<ReloadPolicy, 'metadata' | 'spec'>,
   sees: Sees,
 ): string | null {
-  const secrets = sourcesOf(spec.sources).flatMap(({ kind, name }) =>
-    kind === 'Secret' ? [name] : [],
-  );
+  const secret = sourcesOf(spec.sources).find(({ kind }) => kind === 'Secret');
   const wayOut =
     spec.mode === 'Leave'
       ? `. To leave, run kubectl ${optInCommand(namespace)}, and remove the label after the policy has left`
       : '';
-  if (secrets.length > 0 && !sees.secrets(namespace))
-    return `the operator is not allowed to read Secrets in ${namespace}, such as the source ${secrets[0]}: ${SECRETS_ADVICE}${wayOut}`;
+  if (secret !== undefined && !sees.secrets(namespace))
+    return `the operator is not allowed to read Secrets in ${namespace}, such as the source ${secret.name}: ${SECRETS_ADVICE}${wayOut}`;
   const spread = spec.waves.find(
     (wave) => wave.spread !== undefined && wave.spread !== HOSTNAME,
   )?.spread;

@@ -2,15 +2,13 @@
 
 import type { TargetPod } from '../../../lib/model/situation.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
+import { listReaders } from './app-reads.ts';
 
 /** An init container counts, because it may render or check the files. */
 export function withCrash(converted: TargetPod, pod: Pod, sidecar: string | null): TargetPod {
-  const { containers, nativeSidecars = [], initializing, trouble, fileReaders } = pod;
+  const { initializing, trouble } = pod;
   if (converted.ready || sidecar === null || trouble?.cause === 'outside') return converted;
-  const names = fileReaders?.[sidecar];
-  const readers = names
-    ? [...containers, ...nativeSidecars].filter(({ name }) => names.includes(name))
-    : containers;
+  const readers = listReaders(pod, sidecar);
   const down = [initializing ?? [], readers].flat().find(({ endedAt }) => endedAt !== null);
   if (down === undefined) return converted;
   const message = `container ${down.name} ended with exit code ${down.lastExit?.code ?? 0}`;

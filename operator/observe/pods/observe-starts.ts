@@ -52,13 +52,8 @@ export function observeStarts(
         workload !== undefined &&
         pods.some(({ trouble }) => trouble?.isSidecar) &&
         findHarm(policy, withoutOutageHarms(workload), context) !== null;
-      return [
-        {
-          template,
-          pods: pods.map((pod) => startingPod(pod, policy, holdsState)),
-          refused: readRefusal(workload, usesPins),
-        },
-      ];
+      const starting = pods.map((pod) => startingPod(pod, policy, holdsState));
+      return [{ template, pods: starting, refused: readRefusal(workload, usesPins) }];
     },
   );
   return {
@@ -91,16 +86,7 @@ function readRefusal(
 }
 
 function startingPod(pod: Pod, policy: ReloadPolicy, holdsState: boolean): StartingPod {
-  const {
-    uid,
-    name,
-    bornAt,
-    containers,
-    trouble,
-    readySince = null,
-    unreadySince,
-    begunAt = null,
-  } = pod;
+  const { uid, name, bornAt, containers, trouble } = pod;
   // An edit cannot break another webhook's container, but our sidecar can, by sharing the
   // processes.
   const added = pod.nativeSidecars?.filter((it) => pod.addedContainers?.includes(it.name)) ?? [];
@@ -113,9 +99,9 @@ function startingPod(pod: Pod, policy: ReloadPolicy, holdsState: boolean): Start
     name,
     bornAt,
     isManaged: ownedBy(policy)(pod),
-    readySince,
-    unreadySince,
-    begunAt,
+    readySince: pod.readySince ?? null,
+    unreadySince: pod.unreadySince,
+    begunAt: pod.begunAt ?? null,
     starts: mostRestarted?.starts ?? [],
     trouble: mayBeOurFault ? trouble.message : null,
     ...(trouble?.isSidecar && {

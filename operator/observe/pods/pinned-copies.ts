@@ -102,10 +102,6 @@ function createKeyComparison(
   };
 }
 
-function digestKeys({ files }: Pick<SourceContent, 'files'>): KeyDigests {
-  return new Map(files.map(({ key, bytes }) => [key, hash('sha256', bytes)]));
-}
-
 /** Only a pod that reads some keys of a source can fit a revision that has another copy. */
 async function loadOlderCopies(
   { policy, workloads, sources }: Listed,
@@ -128,7 +124,7 @@ async function loadOlderCopies(
       if (digests === undefined) {
         const copy = await revisions.loadPin(namespace, { kind, name, digest: digestIn(pin) });
         if (copy === null) continue;
-        digests = digestKeys(copy);
+        digests = new Map(copy.files.map(({ key, bytes }) => [key, hash('sha256', bytes)]));
       }
       cache.copyKeys.set(cacheKey, digests, now() + CACHE_MS);
       copies.set(pin, digests);

@@ -19,7 +19,7 @@ import { withAppReads } from './app-reads.ts';
 import { addressesIn, type Naming, sidecarPod } from './selected-pods.ts';
 import { createLogLineReader } from './verify-log.ts';
 
-type Input = {
+export type SidecarInput = {
   readonly policy: ReloadPolicy;
   readonly planned: Policy;
   readonly progress: Progress | null;
@@ -29,7 +29,7 @@ type Input = {
 
 /** `addresses` has the link address of each pod's sidecar, by the pod's uid. */
 export function createSidecarReader(
-  input: Input,
+  input: SidecarInput,
   addresses: ReadonlyMap<string, string>,
   topologyOf: (pod: Pod) => TargetPod['topology'],
   context: ObserveContext,
@@ -86,7 +86,7 @@ function withCommandProof(pod: TargetPod, confirms: boolean): TargetPod {
 }
 
 /** Returns a function that finds our name for the revision that a sidecar reports. */
-function createNaming({ progress, contents }: Input): Naming {
+function createNaming({ progress, contents }: SidecarInput): Naming {
   // A new leader does not read failed revisions. It knows their pods by the name that the sidecar
   // was told.
   const failed = progress?.quarantined

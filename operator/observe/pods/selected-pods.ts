@@ -94,6 +94,11 @@ function sayUnknownController({ owner, controller }: Pod): string | null {
   return `the operator does not know whether ${name} recreates its pods`;
 }
 
+/** The pod has one of our sidecars, for any policy. */
+export function hasOurSidecar({ managed, sidecars }: Pod): boolean {
+  return managed || sidecars !== undefined;
+}
+
 /** The pod has not ended, and is not terminating. */
 export function isAlive({ terminating, phase }: Pod): boolean {
   return !terminating && phase !== 'ended';

@@ -63,7 +63,8 @@ export function nextRequests(
   const { actions, lastAnswer } = rememberedIn(policy.status);
   const isRecorded = (it: ReloadRequest) =>
     actions.some(({ id }) => id === requestId(it)) || requestName(it) === lastAnswer?.reload;
-  return [...queues.values()].map((queue) => queue.find(isRecorded) ?? queue.reduce(olderRequest));
+  const older = (a: ReloadRequest, b: ReloadRequest) => (byCreation(b, a) < 0 ? b : a);
+  return [...queues.values()].map((queue) => queue.find(isRecorded) ?? queue.reduce(older));
 }
 
 /**
@@ -75,10 +76,6 @@ function chooseQueue({ spec }: ReloadRequest, policy: ReloadPolicy): Effect['on'
   if (affected === 'revision') return 'revision';
   const isForLatestRollout = spec.rollout === policy.status?.rollout;
   return isForLatestRollout ? affected : 'otherRollout';
-}
-
-function olderRequest(a: ReloadRequest, b: ReloadRequest): ReloadRequest {
-  return byCreation(b, a) < 0 ? b : a;
 }
 
 /** Returns the policy's requests, except those that are being deleted. */
@@ -174,23 +171,15 @@ export function readRevisionRequests(
   policy: ReloadPolicy,
   reloads: readonly Reload[],
 ): readonly RevisionRequest[] {
-  return requests
-    .filter(({ spec }) => EFFECTS[spec.action].on === 'revision')
-    .map((request) => readRetryOrUndo(request, policy, reloads));
-}
-
-function readRetryOrUndo(
-  request: ReloadRequest,
-  policy: ReloadPolicy,
-  reloads: readonly Reload[],
-): RevisionRequest {
-  const { action, revision = '', rollout = null, queue } = request.spec;
-  const { by, reason } = readAttribution(request);
-  const common = { reload: requestName(request), revision, rollout, by, reason: reason ?? '' };
-  if (action === 'Retry')
-    return { ...common, kind: 'retry', missing: null, ...(queue && { queue }) };
-
-  return { ...common, kind: 'goTo', missing: whyNotKept(revision, policy, reloads) };
+  const retriesAndUndos = requests.filter(({ spec }) => EFFECTS[spec.action].on === 'revision');
+  return retriesAndUndos.map((request): RevisionRequest => {
+    const { action, revision = '', rollout = null, queue } = request.spec;
+    const { by, reason } = readAttribution(request);
+    const common = { reload: requestName(request), revision, rollout, by, reason: reason ?? '' };
+    if (action === 'Retry')
+      return { ...common, kind: 'retry', missing: null, ...(queue && { queue }) };
+    return { ...common, kind: 'goTo', missing: whyNotKept(revision, policy, reloads) };
+  });
 }
 
 /**

@@ -14,22 +14,16 @@ import {
   isUnderWay,
 } from '../../../lib/model/fleet.ts';
 import type { Millis, Plan, Situation } from '../../../lib/model/situation.ts';
-import { type FleetLabels, readMembership } from '../../../lib/policy/fleet-membership.ts';
-import type { ClassLookup } from '../../../lib/policy/read-policy.ts';
+import { readMembership } from '../../../lib/policy/fleet-membership.ts';
 import { createFleetJudge } from '../../plan/holds/index.ts';
-import { createUnreadEntries } from './unread-entries.ts';
+import { createUnreadEntries, type MembersContext } from './unread-entries.ts';
 
 export type Fleets = ReturnType<typeof createFleets>;
 
-type FleetsContext = {
-  /** All policies, each with the newest status that the leader knows. */
-  readonly listPolicies: () => readonly ReloadPolicy[];
-  readonly fleetLabelsOf: (namespace: string) => FleetLabels;
-  readonly classOf: ClassLookup;
+type FleetsContext = MembersContext & {
   /** The policy's record is not kept up to date, as when its namespace is switched off. */
   readonly isStalled: (policy: ReloadPolicy) => boolean;
   readonly leaderSince: Millis;
-  readonly now: () => Millis;
 };
 
 type Question = { readonly member: FleetMember; readonly hasCandidate: boolean };

@@ -10,7 +10,8 @@ import type { Millis } from '../../../lib/model/situation.ts';
 import { type FleetLabels, readMembership } from '../../../lib/policy/fleet-membership.ts';
 import type { ClassLookup } from '../../../lib/policy/read-policy.ts';
 
-type Context = {
+export type MembersContext = {
+  /** All policies, each with the newest status that the leader knows. */
   readonly listPolicies: () => readonly ReloadPolicy[];
   readonly fleetLabelsOf: (namespace: string) => FleetLabels;
   readonly classOf: ClassLookup;
@@ -20,7 +21,7 @@ type Context = {
 /** One search of all policies serves all members for this long. */
 const SEARCH_INTERVAL_MS: Millis = 5_000;
 
-export function createUnreadEntries({ listPolicies, fleetLabelsOf, classOf, now }: Context) {
+export function createUnreadEntries({ listPolicies, fleetLabelsOf, classOf, now }: MembersContext) {
   /** By fleet: its first unread entry. A fleet without one is absent. */
   let unread = new Map<string, string>();
   let searchedAt = -Infinity;
@@ -40,11 +41,11 @@ export function createUnreadEntries({ listPolicies, fleetLabelsOf, classOf, now 
       const fleets = [
         ...Map.groupBy(listPolicies(), (it) => fleetLabelsOf(it.metadata.namespace).name),
       ];
-      unread = new Map(
-        fleets.flatMap(([name, members]) =>
-          findUnread(name, members).map((it) => [name, it] as const),
-        ),
-      );
+      unread = new Map();
+      for (const [name, members] of fleets) {
+        const entry = findUnread(name, members);
+        if (entry !== undefined) unread.set(name, entry);
+      }
       return fleets
         .filter(([name]) => unread.get(name) !== before.get(name))
         .flatMap(([, members]) => members.map(keyOf));
@@ -52,13 +53,13 @@ export function createUnreadEntries({ listPolicies, fleetLabelsOf, classOf, now 
   };
 
   /**
-   * The first entry of `fleet.sources` that no member reads. Empty until some member has recorded
-   * its sources.
+   * The first entry of `fleet.sources` that no member reads. Undefined until some member has
+   * recorded its sources.
    */
-  function findUnread(name: string, members: readonly ReloadPolicy[]): readonly string[] {
+  function findUnread(name: string, members: readonly ReloadPolicy[]): string | undefined {
     const listed = readMembership({ name, stage: '' }, classOf)?.rules?.sources ?? [];
     const records = members.flatMap(({ status }) => status?.memory?.fleet ?? []);
-    if (!records.some((it) => it.name === name)) return [];
-    return listed.filter((entry) => !records.some((it) => readsListed(it, entry))).slice(0, 1);
+    if (!records.some((it) => it.name === name)) return undefined;
+    return listed.find((entry) => !records.some((it) => readsListed(it, entry)));
   }
 }

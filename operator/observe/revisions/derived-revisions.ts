@@ -53,7 +53,8 @@ export function regroup(
   if (spec.handle.restart === undefined || reading.kind !== 'present' || stable === undefined)
     return null;
   const { sources } = reading.revision;
-  if (areSameSources(sources, stable.sources)) return null;
+  const isKnown = (source: SourceContent) => findSource(stable.sources, source);
+  if (sources.length === stable.sources.length && sources.every(isKnown)) return null;
 
   // An object may have been a source of its own. Its content then moves with it to the new name.
   const rebuild = (old: RevisionContent) =>
@@ -106,10 +107,6 @@ function withNameIn(
     .filter((object) => sourceFor(names, `${kind}/${object}`) === `${kind}/${name}`);
   const renamed = [...inSpec, objectFor(names, source)].map((it) => ({ ...source, name: it }));
   return renamed.find((it) => findSource(old.sources, it)) ?? source;
-}
-
-function areSameSources(a: readonly SourceContent[], b: readonly SourceContent[]): boolean {
-  return a.length === b.length && a.every((source) => findSource(b, source));
 }
 
 /** Replaces the old revision names wherever they occur in the status. */

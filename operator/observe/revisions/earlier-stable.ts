@@ -13,18 +13,14 @@ import {
   type SourceContent,
 } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
-import {
-  digestIn,
-  indexReferences,
-  pinnedName,
-  type SourceRef,
-} from '../../../lib/sources/revisions.ts';
+import { digestIn, indexReferences, type SourceRef } from '../../../lib/sources/revisions.ts';
 import type { StoredStable } from '../../../lib/sources/stable.ts';
 import type { LiveHold } from '../../../lib/sources/stable-record.ts';
 import { Problem } from '../../../lib/text/problem.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { ObserveContext } from '../observe-context.ts';
-import { isAlive, selectedPods } from '../pods/selected-pods.ts';
+import { copyOf } from '../pods/pinned-copies.ts';
+import { hasOurSidecar, isAlive, selectedPods } from '../pods/selected-pods.ts';
 import { ownerOf, withKnownContent } from './derived-revisions.ts';
 
 type EarlierStable = {
@@ -74,7 +70,7 @@ export async function findEarlierStable(
 
 /** The pod runs our sidecar, or got it before this policy existed. */
 function hasEarlierSidecar(pod: Pod, { metadata }: ReloadPolicy): boolean {
-  if (!pod.managed && pod.sidecars === undefined) return false;
+  if (!hasOurSidecar(pod)) return false;
   return pod.phase === 'Running' || pod.bornAt <= Date.parse(metadata.creationTimestamp ?? '');
 }
 
@@ -142,7 +138,7 @@ async function listUnedited(
   const unedited: SourceContent[] = [];
   for (const source of live) {
     const recorded = stored.live.get(`${source.kind}/${source.name}`) ?? null;
-    const copy = `${source.kind}/${pinnedName(source.name, recorded)}`;
+    const copy = copyOf({ ...source, digest: recorded });
     const ownDigest = stored.hasOtherKey
       ? digestIn(await context.revisions.withOwnDigest(namespace, copy))
       : recorded;

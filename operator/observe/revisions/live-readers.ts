@@ -10,7 +10,7 @@ import type { Pod } from '../../../lib/workloads/pods.ts';
 import type { Report } from '../../link/report.ts';
 import { listLostSources } from '../../plan/sources/index.ts';
 import { firstSeenAt } from '../../plan/steps/index.ts';
-import { isAlive } from '../pods/selected-pods.ts';
+import { hasOurSidecar, isAlive } from '../pods/selected-pods.ts';
 import { templateOfPod } from '../workloads/observe-workloads.ts';
 
 type LostInput = {
@@ -76,8 +76,7 @@ export function findLostVersions(input: LostInput): readonly SourceRef[] {
 
 /** A sidecar may mount a source that it keeps from its app. */
 function listReadDirectly(pod: Pod): readonly string[] {
-  const hasSidecar = pod.managed || pod.sidecars !== undefined;
-  return (hasSidecar ? pod.startsOn : pod.refersTo) ?? [];
+  return (hasOurSidecar(pod) ? pod.startsOn : pod.refersTo) ?? [];
 }
 
 /** A sidecar names no files after it has copied an edit, because it has not told the app. */

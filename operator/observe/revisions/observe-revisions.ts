@@ -61,16 +61,13 @@ async function loadRevisions(listed: Listed, read: Reading, context: ObserveCont
   const { policy, workloads } = listed;
   const reloads = context.reloads.list(policy.metadata.namespace);
   const { openRequests, requests, wanted: forRequests } = observeRequests(policy, reloads, context);
-  const forWorkloads = wantedByWorkloads(policy, workloads, reloads, context);
   const { takenBack, wanted: forUndone } = observeUndoneChanges(policy, reloads, read);
-  const forCatchUp = wantedByCatchUp(policy, reloads, read);
-  const forTrial = wantedByTrial(policy, workloads, reloads);
   const wanted = new Map([
     ...forRequests,
     ...forUndone,
-    ...forCatchUp,
-    ...forWorkloads,
-    ...forTrial,
+    ...wantedByCatchUp(policy, reloads, read),
+    ...wantedByWorkloads(policy, workloads, reloads, context),
+    ...wantedByTrial(policy, workloads, reloads),
   ]);
   const loaded = await loadContents(policy, read, wanted, context);
 
@@ -185,13 +182,8 @@ function putRenewalFirst(
   const hasRevokedValue = revision.sources.some((it) => isRevoked(stored.revoked, it));
   if (overridesChoice(traits, { wasOff, hasRevokedValue }))
     return { ...stored, traits: { includesRenewal: true } };
-  const isNewContent = traits.isRenewal && !contents.some(({ name }) => name === revision.name);
-  return {
-    ...stored,
-    reading: { ...reading, revision },
-    contents: isNewContent ? [...contents, revision] : contents,
-    traits,
-  };
+  const all = traits.isRenewal ? withRevision(contents, revision) : contents;
+  return { ...stored, reading: { ...reading, revision }, contents: all, traits };
 }
 
 function putSecretsFirst(
@@ -215,10 +207,9 @@ function putSecretsFirst(
   if (found === undefined) return stored;
   const { revision: alone } = found;
   if (alone.sources.some((it) => isRevoked(stored.revoked, it))) return stored;
-  const isNewContent = !contents.some(({ name }) => name === alone.name);
-  return {
-    ...choose(alone),
-    contents: isNewContent ? [...contents, alone] : contents,
-    traits: found.traits,
-  };
+  return { ...choose(alone), contents: withRevision(contents, alone), traits: found.traits };
+}
+
+function withRevision(contents: readonly RevisionContent[], revision: RevisionContent) {
+  return contents.some(({ name }) => name === revision.name) ? contents : [...contents, revision];
 }

@@ -15,6 +15,7 @@ import { isRevoked, pinnedName, type SourceRef } from '../../../lib/sources/revi
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import { judgeOldSecret, type OldSecret } from '../../plan/sources/index.ts';
+import { hasOurSidecar } from '../pods/selected-pods.ts';
 import { findUrgentMarks } from '../sources/edits.ts';
 
 type NamedSources = { readonly name: Revision; readonly sources: readonly SourceRef[] };
@@ -73,9 +74,9 @@ export function findRevoked(input: RevocationInput): readonly RevokedVersion[] {
 function isUnusedAndMissing(source: SourceRef, { read, pods }: RevocationInput): boolean {
   const copy = `Secret/${pinnedName(source.name, source.digest)}`;
   // A sidecar holds the files itself, and a new leader needs the copy to recognize them.
-  const mayHaveValue = ({ phase, refersTo = [], managed, sidecars }: Pod) =>
-    phase !== 'ended' &&
-    (refersTo.includes(copy) || (phase === 'Running' && (managed || sidecars !== undefined)));
+  const mayHaveValue = (pod: Pod) =>
+    pod.phase !== 'ended' &&
+    (pod.refersTo?.includes(copy) || (pod.phase === 'Running' && hasOurSidecar(pod)));
   const isSourceMissing = read.kind === 'blocked' && read.reason === 'SourceMissing';
   return isSourceMissing && !pods.some(mayHaveValue);
 }

@@ -4,6 +4,7 @@ import { withoutHash } from '../../../crds/source.ts';
 import type { Revision, RevisionDigests } from '../../../lib/model/situation.ts';
 import type { RevisionContent, SourceContent } from '../../../lib/sources/content.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
+import { distinctOwners } from '../../../lib/workloads/workload-id.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import type { Listed } from '../sources/observe-sources.ts';
 
@@ -29,9 +30,7 @@ export function findMountedSources(
   { shapeOf }: Pick<ObserveContext, 'shapeOf'>,
 ): ReadonlySet<string> {
   if (!sources.some(({ kind }) => kind === 'Secret')) return new Set();
-  const owners = new Map(
-    workloads.selected.flatMap(({ owner }) => (owner ? [[owner.key, owner]] : [])),
-  );
+  const owners = distinctOwners(workloads.selected);
   const uses = [...owners.values()].flatMap(
     (it) => shapeOf(policy.metadata.namespace, it)?.uses ?? [],
   );

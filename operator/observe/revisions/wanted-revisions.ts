@@ -20,7 +20,7 @@ import { listFallbacks } from '../../plan/state/index.ts';
 import type { ObserveContext } from '../observe-context.ts';
 import { addressesIn } from '../pods/selected-pods.ts';
 import { nextRequests, readRevisionRequests } from '../policies/actions-and-requests.ts';
-import { type Workloads } from '../workloads/observe-workloads.ts';
+import type { Workloads } from '../workloads/observe-workloads.ts';
 
 /** Kept revisions that a reconcile needs besides stable and the candidate, with their sources. */
 export type Wanted = ReadonlyMap<Revision, readonly SourceRef[]>;
@@ -51,14 +51,19 @@ export function observeRequests(
  */
 const MAX_RUNNING = 8;
 
-/** The kept revisions that the workloads' pods run. */
+/**
+ * The kept revisions that the workloads' pods run. Only `restartOn` needs these: whether an edit
+ * replaces a pod depends on the revision that the pod runs.
+ */
 export function wantedByWorkloads(
   policy: ReloadPolicy,
-  workloads: Workloads,
+  { selected }: Workloads,
   reloads: readonly Reload[],
-  context: Pick<ObserveContext, 'link'>,
+  { link }: Pick<ObserveContext, 'link'>,
 ): Wanted {
-  const running = listRunningRevisions(policy, workloads, context);
+  if (policy.spec.handle.restartOn === undefined) return new Map();
+  const addresses = [...addressesIn(selected, policy).values()];
+  const running = [...new Set(addresses.flatMap((it) => link.report(it)?.running?.revision ?? []))];
   if (running.length === 0) return new Map();
 
   const kept = keptRevisions(policy, reloads);
@@ -142,19 +147,4 @@ export function observeUndoneChanges(
   };
   const takenBack = changes.map((it) => ({ base: want(it.base), revision: want(it.revision) }));
   return { takenBack, wanted };
-}
-
-/**
- * Only `restartOn` needs these: whether an edit replaces a pod depends on the revision that the pod
- * runs.
- */
-function listRunningRevisions(
-  policy: ReloadPolicy,
-  { selected }: Workloads,
-  { link }: Pick<ObserveContext, 'link'>,
-): readonly Revision[] {
-  if (policy.spec.handle.restartOn === undefined) return [];
-  const addresses = [...addressesIn(selected, policy).values()];
-  const running = addresses.flatMap((address) => link.report(address)?.running?.revision ?? []);
-  return [...new Set(running)];
 }
