@@ -37,11 +37,11 @@ async function bind(t: TestContext, isLabelled: boolean, pods: readonly object[]
     shouldBeBound: () => isLabelled,
     namespaces: () => ['shop'],
   };
-  const queue = createRoleBinder(
-    bindings,
-    ['team=shop', 'tier', 'owner-'],
-    context as unknown as Parameters<typeof createRoleBinder>[2],
-  );
+  const copyLabels = ['team=shop', 'tier', 'owner-'];
+  const withLabels = { ...context, copyLabels } as unknown as Parameters<
+    typeof createRoleBinder
+  >[1];
+  const queue = createRoleBinder(bindings, withLabels);
   t.after(() => queue.stop());
   return { logged: await line.promise, labels, removed };
 }

@@ -47,12 +47,8 @@ export function listBoundWithoutLabel(
 }
 
 /** Returns the queue of namespaces. */
-export function createRoleBinder(
-  bindings: WatchedBindings,
-  copyLabels: readonly string[],
-  context: ReportContext,
-) {
-  const { kube, rights, policies, pods, lead, log } = context;
+export function createRoleBinder(bindings: WatchedBindings, context: ReportContext) {
+  const { kube, rights, policies, pods, lead, log, copyLabels } = context;
   /** By namespace: the object that the log has last named. */
   const reportedWaits = new Map<string, string>();
   const queue = createQueue({
@@ -114,12 +110,8 @@ export function createRoleBinder(
     // The uid is not cached, because a repair of the release may create the role again.
     const owner = await kube.get<KubeObject>(pathOf(CLUSTER_ROLES, { name }));
     if (owner === null) throw new Error(`ClusterRole ${name} does not exist: repair the release`);
-    const body = buildRoleBinding(
-      role,
-      owner.metadata.uid,
-      context.namespace,
-      addedLabels(copyLabels),
-    );
+    const labels = addedLabels(copyLabels);
+    const body = buildRoleBinding(role, owner.metadata.uid, context.namespace, labels);
     await kube.create(pathIn(ROLE_BINDINGS, namespace), body).catch(nullIf('AlreadyExists'));
     log.info({ namespace, name }, 'a RoleBinding was created');
   }

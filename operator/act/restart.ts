@@ -35,10 +35,6 @@ const RETRY_MS: Millis = 5_000;
  */
 const CATCH_UP_MS: Millis = 1_000;
 
-function isCatchingUp({ isCaughtUp = false, leaderSince, now }: Observed['situation']): boolean {
-  return !isCaughtUp && now < leaderSince + CATCH_UP_MS;
-}
-
 /** Whether the webhook should delay a new pod: the slots that we offer it are about to change. */
 function isAboutToChange(
   situation: Observed['situation'],
@@ -49,7 +45,8 @@ function isAboutToChange(
   // With `harm`, we replace no serving pods. A pod that started now would miss the waiting edit
   // until its next start.
   if (situation.harm !== undefined && reasons.some(isBriefWait)) return true;
-  return candidate !== null && isCatchingUp(situation);
+  const isCatchingUp = !situation.isCaughtUp && situation.now < situation.leaderSince + CATCH_UP_MS;
+  return candidate !== null && isCatchingUp;
 }
 
 /**

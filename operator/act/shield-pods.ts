@@ -44,20 +44,25 @@ export async function shieldPods(
 
 /** Without a generation, the annotation is removed. Throws if the API server does not answer. */
 export async function writeShield(
-  { namespace, name, uid }: Pod,
+  pod: Pod,
   generation: number | undefined,
   { kube, lead, log }: ShieldContext,
 ): Promise<void> {
   if (!lead.isLeading()) return;
-  const annotations = { [REFUSED_ANNOTATION]: generation?.toString() ?? null };
   try {
-    await kube.patch(
-      pathOf(PODS, { namespace, name }),
-      { metadata: { uid, annotations } },
-      'merge',
-    );
+    await annotatePod(kube, pod, { [REFUSED_ANNOTATION]: generation?.toString() ?? null });
   } catch (error) {
     if (!(error instanceof KubeError) || error.status === null) throw error;
+    const { namespace, name } = pod;
     log.info({ namespace, pod: name, message: error.message }, 'pod could not be annotated yet');
   }
+}
+
+/** Null removes an annotation. The write fails if a newer pod has the same name. */
+export async function annotatePod(
+  kube: ActContext['kube'],
+  { namespace, name, uid }: Pod,
+  annotations: object,
+) {
+  await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { uid, annotations } }, 'merge');
 }

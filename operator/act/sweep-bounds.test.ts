@@ -23,7 +23,7 @@ test('a bound is removed, although writes hang in other namespaces', async () =>
     bound: parseBound('candidate.1'),
   })) as unknown as Template[];
   const { time, pass } = passingTime();
-  sweepBounds((namespace) => sets.filter(isIn(namespace)), context, time);
+  sweepBounds({ ...context, templatesOf: (namespace) => sets.filter(isIn(namespace)) }, time);
   await pass(1_500);
   assert.deepEqual(written, ['/apis/apps/v1/namespaces/shop/replicasets/web-2']);
 });
@@ -31,7 +31,7 @@ test('a bound is removed, although writes hang in other namespaces', async () =>
 test('a shield is removed, although writes hang in other namespaces', async () => {
   const { context, written } = aCluster({ policies: [], pods: NAMESPACES.map(aShieldedPod) });
   const { time, pass } = passingTime();
-  sweepBounds(() => [], context, time);
+  sweepBounds({ ...context, templatesOf: () => [] }, time);
   await pass(1_500);
   assert.deepEqual(written, ['/api/v1/namespaces/shop/pods/db-0']);
 });
@@ -44,7 +44,8 @@ for (const [owner, createdAt, what] of [
     const pods = [{ ...aShieldedPod('shop'), owner }];
     const { context, written } = aCluster({ policies: [], pods });
     const { time, pass } = passingTime();
-    sweepBounds(() => [], { ...context, workloadOf: () => ({ createdAt }) as never }, time);
+    const workloadOf = () => ({ createdAt }) as never;
+    sweepBounds({ ...context, templatesOf: () => [], workloadOf }, time);
     await pass(1_500);
     assert.deepEqual(written, []);
   });

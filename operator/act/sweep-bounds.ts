@@ -27,12 +27,8 @@ const SEARCH = '*';
  * webhook is down. While the leader is down or failing, webhook/end-bounds.ts does that. This sweep
  * reads only the watches' caches.
  */
-export function sweepBounds(
-  templatesOf: (namespace?: string) => readonly Template[],
-  context: ActContext,
-  time?: Time,
-): Pick<Queue, 'stop'> {
-  const { kube, policies, isLabelled, webhook, lead, log } = context;
+export function sweepBounds(context: ActContext, time?: Time): Pick<Queue, 'stop'> {
+  const { kube, templatesOf, policies, isLabelled, webhook, lead, log } = context;
   const queue: Queue = createQueue({
     ...BY_NAMESPACE,
     time,

@@ -5,13 +5,13 @@
  * its backoff, so we annotate one.
  */
 
-import { PODS, pathOf } from '../../lib/kube/client.ts';
 import { BY_NAMESPACE, createQueue, type Queue, type Time } from '../../lib/kube/queue.ts';
 import type { Millis } from '../../lib/model/situation.ts';
 import { policyWithUid } from '../../lib/policy/read-policy.ts';
 import type { Pod } from '../../lib/workloads/pods.ts';
 import { ownsPodsDirectly } from '../../lib/workloads/workload-id.ts';
 import type { ActContext } from './act-context.ts';
+import { annotatePod } from './shield-pods.ts';
 
 /** Nothing reads this annotation. */
 const WOKEN_ANNOTATION = 'fleetreload.dev/woken-at';
@@ -52,18 +52,11 @@ export function wakeControllers(context: WakeContext, time?: Time): Pick<Queue, 
     queue.addAfter(SEARCH, POLL_MS);
   }
 
-  async function wake({ namespace, name, uid }: Pod): Promise<void> {
+  async function wake(pod: Pod): Promise<void> {
     if (!lead.isLeading()) return;
-    log.info(
-      { namespace, pod: name },
-      "a refused delete may pass now: waking the pod's controller",
-    );
-    const annotations = { [WOKEN_ANNOTATION]: new Date(now()).toISOString() };
-    await kube.patch(
-      pathOf(PODS, { namespace, name }),
-      { metadata: { uid, annotations } },
-      'merge',
-    );
+    const fields = { namespace: pod.namespace, pod: pod.name };
+    log.info(fields, "a refused delete may pass now: waking the pod's controller");
+    await annotatePod(kube, pod, { [WOKEN_ANNOTATION]: new Date(now()).toISOString() });
   }
 
   /** The write is not repeated: the controller still tries again after its backoff. */

@@ -61,7 +61,7 @@ for (const [isWebhookDown, expiresAt, bound, stays, title] of [
       now: () => NOW,
     } as unknown as ActContext;
     const { time, pass } = passingTime();
-    t.after(sweepBounds(() => [set as Template], context, time).stop);
+    t.after(sweepBounds({ ...context, templatesOf: () => [set as Template] }, time).stop);
     await pass(0);
     assert.deepEqual(patched, stays ? [] : ['/apis/apps/v1/namespaces/shop/replicasets/web-2']);
   });

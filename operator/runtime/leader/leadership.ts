@@ -194,11 +194,11 @@ export function createLeadership(options: LeadershipOptions) {
 /** Starts the workers that run beside the reconciles. Each has a method `stop`. */
 function startWorkers(options: LeadershipOptions, context: LeaderContext) {
   return {
-    roleBinder: createRoleBinder(context.bindings, options.copyLabels, context),
+    roleBinder: createRoleBinder(context.bindings, context),
     policyGenerator: createPolicyGenerator(context),
     revisionCollector: createCollector(context),
     detachedPods: createDetached(context),
-    boundSweeper: sweepBounds(context.templatesOf, context),
+    boundSweeper: sweepBounds(context),
     controllerWaker: wakeControllers(context),
     messenger: createMessenger({
       ...context,
