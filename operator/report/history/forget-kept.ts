@@ -77,8 +77,7 @@ export async function forgetKept(policy: ReloadPolicy, context: ReportContext): 
   }
   if (!areOwnObjectsGone) return false;
 
-  await deleteReloads(namespace, isObsolete, context);
-  await deleteRequests(namespace, isObsolete, context);
+  await deleteHistory(namespace, isObsolete, context);
   context.log.info(
     { namespace, policy: name },
     'the policy has left: what was kept for it is deleted',
@@ -115,35 +114,24 @@ export async function deleteLeftoverSecrets(
   }
 }
 
-type ObsoleteTest = (object: Reload | ReloadRequest) => boolean;
-
-async function deleteRequests(
+async function deleteHistory(
   namespace: string,
-  isObsolete: ObsoleteTest,
+  isObsolete: (object: Reload | ReloadRequest) => boolean,
   context: ReportContext,
 ): Promise<void> {
-  for (const request of context.requests.list(namespace).filter(isObsolete)) {
-    // The operator may delete only requests that have been answered.
-    if (isOpen(request)) await writeAnswer(request, { refused: 'the policy has left' }, context);
-    await context.kube.remove(requestsAt(namespace, request.metadata.name));
-  }
-}
-
-async function deleteReloads(
-  namespace: string,
-  isObsolete: ObsoleteTest,
-  context: ReportContext,
-): Promise<void> {
-  for (const { metadata, status } of context.reloads.list(namespace).filter(isObsolete)) {
+  const { kube, reloads, requests } = context;
+  for (const { metadata, status } of reloads.list(namespace).filter(isObsolete)) {
     // The operator may delete only Reloads that have ended. A policy can leave in the middle of a
     // rollout.
+    const end = { status: { outcome: 'Superseded' } };
     if (status?.outcome === undefined)
-      await context.kube.patch(
-        reloadsAt(namespace, metadata.name, 'status'),
-        { status: { outcome: 'Superseded' } },
-        'merge',
-      );
-    await context.kube.remove(reloadsAt(namespace, metadata.name));
+      await kube.patch(reloadsAt(namespace, metadata.name, 'status'), end, 'merge');
+    await kube.remove(reloadsAt(namespace, metadata.name));
+  }
+  for (const request of requests.list(namespace).filter(isObsolete)) {
+    // The operator may delete only requests that have been answered.
+    if (isOpen(request)) await writeAnswer(request, { refused: 'the policy has left' }, context);
+    await kube.remove(requestsAt(namespace, request.metadata.name));
   }
 }
 

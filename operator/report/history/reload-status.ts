@@ -119,7 +119,6 @@ function finalRecordFields(reload: Reload, transition: Transition): ReloadStatus
     ? supersededFields(ownProgress, transition)
     : outcomeFields(ownProgress, transition);
   if (end.outcome === undefined) return {};
-  const times = ownProgress && timeFields(ownProgress);
   // The receivers are recorded together with the outcome. So a receiver that is added later gets no
   // messages about old rollouts.
   const initialMarks = Object.fromEntries(receivers.map((name) => [name, DUE]));
@@ -130,7 +129,8 @@ function finalRecordFields(reload: Reload, transition: Transition): ReloadStatus
   return {
     ...end,
     ...(ownProgress === after && explanationFields(reload, transition.policy)),
-    ...times,
+    ...(ownProgress && { waves: wavesOf(ownProgress) }),
+    ...(ownProgress?.startedAt != null && { startTime: timeOf(ownProgress.startedAt) }),
     podCounts: countPods(podsOfRollout, ownProgress, spec.revision),
     ...(transition.pods?.rollout === rollout && { pods: transition.pods.pods }),
     conditions: finalConditions(end.outcome, end.message ?? '', transition.now),
@@ -188,11 +188,6 @@ function finalConditions(
 function progressOfRollout(rollout: number, { before, after }: Transition): Progress | null {
   if (rollout === after.rollout) return after;
   return rollout === before?.rollout ? before : null;
-}
-
-function timeFields(progress: Progress): Pick<ReloadStatus, 'waves' | 'startTime'> {
-  const { startedAt } = progress;
-  return { waves: wavesOf(progress), ...(startedAt !== null && { startTime: timeOf(startedAt) }) };
 }
 
 function outcomeFields(progress: Progress, { now, policy }: Transition): ReloadStatus {

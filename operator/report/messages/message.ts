@@ -187,13 +187,6 @@ const TEMPLATE_FIELDS = Object.keys(Message.shape);
 
 const PLACEHOLDER = /\{\{\s*([^{}]*?)\s*\}\}/g;
 
-/** Names in the template that no message has. */
-function unknownFields(template: string): readonly string[] {
-  return [...template.matchAll(PLACEHOLDER)].flatMap(([, name = '']) =>
-    TEMPLATE_FIELDS.includes(name) ? [] : [name],
-  );
-}
-
 function cloudEvent({ id, time, ...data }: Message): Body {
   const { cluster, namespace, policy, kind, rollout } = data;
   const event = {
@@ -306,7 +299,9 @@ export function parseMessages(text: string): Messages {
   );
   if (duplicate !== undefined) throw new Error(`two receivers are named ${duplicate.name}`);
   const unknown = receivers.flatMap(({ name, template }) =>
-    unknownFields(template).map((field) => `${name}: no message has {{${field}}}`),
+    [...template.matchAll(PLACEHOLDER)]
+      .filter(([, field = '']) => !TEMPLATE_FIELDS.includes(field))
+      .map(([, field]) => `${name}: no message has {{${field}}}`),
   );
   if (unknown.length > 0) throw new Error(unknown.join('; '));
   return messages;

@@ -6,6 +6,7 @@ import { type Counters, REFUSALS, type Refusal } from '../../link/counters.ts';
 import type { WebhookState } from '../../observe/installation/observe-webhook.ts';
 import type { ReviewResult } from '../../webhook/webhook.ts';
 import { policyMetrics } from './policy-metrics.ts';
+import type { countUnprotectedByNamespace } from './unprotected-workloads.ts';
 
 export type Metrics = ReturnType<typeof createMetrics>;
 
@@ -22,10 +23,7 @@ export function createMetrics(now: () => number = Date.now) {
   const { registry, gauge, counter, histogram } = metered;
   const policies = policyMetrics(metered, now);
   let queueDepth = () => 0;
-  let countUnprotected = (): readonly (readonly [
-    namespace: string,
-    byReason: Readonly<Record<string, number>>,
-  ])[] => [];
+  let countUnprotected = (): ReturnType<typeof countUnprotectedByNamespace> => [];
   let listBoundWithoutLabel = (): readonly string[] => [];
 
   const leader = gauge(

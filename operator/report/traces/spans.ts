@@ -92,7 +92,7 @@ export function rolloutSpans(input: SpanInput): readonly Span[] {
   const { policy, situation, after, stage } = input;
   const { progress: before, now } = situation;
   if (before === null || before.rollout === 0 || before.outcome !== null) return [];
-  const rolloutRef: Rollout = { uid: policy.uid, rollout: before.rollout };
+  const step: Step = { ...input, before, now, uid: policy.uid, rollout: before.rollout };
   const isRolloutOver = after.rollout !== before.rollout || after.outcome !== null;
   const isDropped = isCandidateDropped(before, after);
   const hasFailed = isDropped && after.rollout === before.rollout;
@@ -103,14 +103,14 @@ export function rolloutSpans(input: SpanInput): readonly Span[] {
   const isStageOver = stage !== null && stageOf(after, stage, now) !== stage;
 
   const spans: Span[] = [];
-  if (isStageOver) spans.push(stageSpan(rolloutRef, stage, before, now));
-  if (isWaveOver) spans.push(...waveSpans(rolloutRef, situation, before, error));
-  if (isRolloutOver) {
-    spans.push(...rollbackSpans(rolloutRef, before, now));
-    spans.push(rolloutSpan(rolloutRef, input, before, now));
-  }
+  if (isStageOver) spans.push(stageSpan(step, stage));
+  if (isWaveOver) spans.push(...waveSpans(step, error));
+  if (isRolloutOver) spans.push(...rollbackSpans(step), rolloutSpan(step));
   return spans;
 }
+
+/** One reconcile of a rollout that was in progress before it. */
+type Step = SpanInput & Rollout & { readonly before: Progress; readonly now: Millis };
 
 /** Whether the candidate was given up without becoming stable: it is rolled back, or superseded. */
 function isCandidateDropped({ candidate, stable }: Progress, after: Progress): boolean {
@@ -121,39 +121,25 @@ function isCandidateDropped({ candidate, stable }: Progress, after: Progress): b
 }
 
 /** The span of the rollback, if the rollout that has just ended had one. */
-function rollbackSpans(rolloutRef: Rollout, before: Progress, now: Millis): readonly Span[] {
+function rollbackSpans(step: Step): readonly Span[] {
+  const { before, now } = step;
   const quarantineEntry = before.quarantined.findLast(({ rollout }) => rollout === before.rollout);
   if (before.candidate !== null || quarantineEntry === undefined) return [];
+  const ids = idsOf(step, 'rollback', 'rollout');
   return [
-    {
-      ...idsOf(rolloutRef, 'rollback', 'rollout'),
-      name: 'rollback',
-      start: quarantineEntry.at,
-      end: now,
-      fields: {},
-      error: null,
-    },
+    { ...ids, name: 'rollback', start: quarantineEntry.at, end: now, fields: {}, error: null },
   ];
 }
 
-function stageSpan(
-  rolloutRef: Rollout,
-  { wave, reason, since }: Stage,
-  { reasons }: Progress,
-  now: Millis,
-): Span {
-  const fields = { 'fleetreload.message': sayReasons(reasons) };
-  const ids = idsOf(rolloutRef, `${reason} ${since}`, wave === 0 ? 'rollout' : `wave ${wave}`);
-  return { ...ids, name: reason, start: since, end: now, fields, error: null };
+function stageSpan(step: Step, { wave, reason, since }: Stage): Span {
+  const fields = { 'fleetreload.message': sayReasons(step.before.reasons) };
+  const ids = idsOf(step, `${reason} ${since}`, wave === 0 ? 'rollout' : `wave ${wave}`);
+  return { ...ids, name: reason, start: since, end: step.now, fields, error: null };
 }
 
-function rolloutSpan(
-  rolloutRef: Rollout,
-  { policy, after, change }: SpanInput,
-  before: Progress,
-  now: Millis,
-): Span {
-  const { namespace, name } = policy;
+function rolloutSpan(step: Step): Span {
+  const { before, after, change, now } = step;
+  const { namespace, name } = step.policy;
   const isSuperseded = after.rollout !== before.rollout;
   const outcome = isSuperseded ? 'Superseded' : after.outcome;
   const revision =
@@ -164,7 +150,7 @@ function rolloutSpan(
     : sayReasons(after.reasons);
   const isHealthy = outcome === 'Succeeded' || outcome === 'Superseded';
   return {
-    ...idsOf(rolloutRef, 'rollout', null),
+    ...idsOf(step, 'rollout', null),
     name: `rollout ${namespace}/${name}`,
     start: before.startedAt ?? now,
     end: now,
@@ -181,19 +167,14 @@ function rolloutSpan(
   };
 }
 
-function waveSpans(
-  rolloutRef: Rollout,
-  situation: Situation,
-  before: Progress,
-  error: string | null,
-): readonly Span[] {
-  const { now } = situation;
+function waveSpans(step: Step, error: string | null): readonly Span[] {
+  const { situation, before, now } = step;
   const part: Part = `wave ${before.waves.length}`;
   const { candidate, bakeStartedAt } = before;
   const gates = bakeStartedAt === null ? [] : judgeGates(viewOf(situation, before));
   return [
     {
-      ...idsOf(rolloutRef, part, 'rollout'),
+      ...idsOf(step, part, 'rollout'),
       name: part,
       start: before.waves.at(-1)?.openedAt ?? now,
       end: now,
@@ -204,7 +185,7 @@ function waveSpans(
       error,
     },
     ...gates.map(({ gate, kind, message }) => ({
-      ...idsOf(rolloutRef, `${part} gate ${gate}`, part),
+      ...idsOf(step, `${part} gate ${gate}`, part),
       name: `gate ${gate}`,
       start: bakeStartedAt ?? now,
       end: now,
