@@ -6,8 +6,8 @@ import type { Millis, Plan, Progress, Source } from '../../lib/model/situation.t
 import type { SourceContent } from '../../lib/sources/content.ts';
 import type { Reading } from '../../lib/sources/read.ts';
 import { isDropped } from '../../lib/sources/revisions.ts';
-import type { Pod } from '../../lib/workloads/pods.ts';
 import type { Observed } from '../observe/observe.ts';
+import { hasOurSidecar } from '../observe/pods/selected-pods.ts';
 import { plan } from '../plan/steps/index.ts';
 import { copyNames } from '../report/history/copy-references.ts';
 import { forgetKept } from '../report/history/forget-kept.ts';
@@ -102,23 +102,14 @@ async function keepRevisions(
 }
 
 function getsFirstSidecars({ policy, situation, selected }: Observed, planned: Progress): boolean {
-  if (
-    planned.stable === null ||
-    hasLeftPods(planned) ||
-    alwaysReplacesPods(policy) ||
-    situation.isObserving
-  )
-    return false;
-  return situation.progress?.stable == null || !selected.some(hasSidecar);
+  if (planned.stable === null || hasLeftPods(planned)) return false;
+  if (alwaysReplacesPods(policy) || situation.isObserving) return false;
+  return situation.progress?.stable == null || !selected.some(hasOurSidecar);
 }
 
 /** Only sidecars need the CA. A pod may still have one from an earlier handle. */
 function usesSidecars({ policy, selected }: Observed): boolean {
-  return !alwaysReplacesPods(policy) || selected.some(hasSidecar);
-}
-
-function hasSidecar(pod: Pod): boolean {
-  return pod.managed || pod.sidecars !== undefined;
+  return !alwaysReplacesPods(policy) || selected.some(hasOurSidecar);
 }
 
 /** Describes a missing copy for the planner, as a fault of the sources. Null if all are stored. */

@@ -57,8 +57,7 @@ export async function reconcile(key: string, context: Context): Promise<Millis |
   }
   // Only the workload's shape says whether its pods may be replaced. The analysis ends with a
   // reconcile.
-  if (dependsOnWorkloads(context.policies.get(key)) && context.isAnalysisPending(namespace))
-    return null;
+  if (dependsOnWorkloads(entry) && context.isAnalysisPending(namespace)) return null;
   // A canary may have failed while the watch was away, so its bake must not pass on the cached
   // pods. After a restore of etcd, the other caches are wrong, too.
   if (!context.sees.isCurrent(namespace)) return context.now() + WATCH_RETRY_MS;

@@ -59,13 +59,8 @@ export function createLeaderContext(
   const { kube, metrics, log, watches, link, election } = options;
   let hasCaughtUp = false;
   const cache = createLeaderCache(Date.now);
-  const epoch = createEpoch({
-    transitions: options.transitions,
-    election,
-    link,
-    log,
-    clock: machineClock,
-  });
+  const { transitions } = options;
+  const epoch = createEpoch({ transitions, election, link, log, clock: machineClock });
   const gates = createGates({
     kube,
     podOf: watches.podOf,
@@ -79,11 +74,8 @@ export function createLeaderContext(
   });
   const checks = createChecks({ kube, onNews: enqueue, log });
   const slots = createSlots({
+    ...cache,
     now: Date.now,
-    failingSince: cache.failingSince,
-    unfinishedSince: cache.unfinishedSince,
-    unsizedSince: cache.unsizedSince,
-    hasFreeEdit: cache.hasFreeEdit,
     requestReconcile: (uid) => {
       const policy = policyWithUid(watches.policies.list(), uid);
       if (policy !== undefined) enqueue(keyOf(policy));
