@@ -168,7 +168,7 @@ test('handle.restart replaces no pod whose successor would have the sidecar agai
 
 for (const [max, expected] of [
   [24, ['Restart', 'SidecarMemory']],
-  [40, ['Reload', 'Auto']],
+  [56, ['Reload', 'Auto']],
 ] as const)
   test(`Auto chooses ${expected[0]} if a LimitRange allows ${max} MiB`, async () => {
     const { context, annotations, spec } = createApp({ container: NGINX });
