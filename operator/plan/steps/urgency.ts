@@ -4,25 +4,28 @@
  * usually stays there after the edit, so we remember each mark, and accept it only once.
  */
 
-import { hasCandidate, liveRevision, type State, type View } from '../state/index.ts';
+import {
+  hasCandidate,
+  hasNewUrgentMark,
+  liveRevision,
+  type State,
+  type View,
+} from '../state/index.ts';
 
-const MAX_USED_MARKS = 16;
+/** Marks that no source has any more. A revert in Git can bring one back. */
+const MAX_OLDER_MARKS = 16;
 
 /** Makes the rollout urgent if its edit has a new mark. The mark may come after the edit. */
 export function followUrgentMark(view: View): State | null {
   if (!hasCandidate(view) || liveRevision(view.source) !== view.candidate) return null;
-  if (presentMarks(view).every((mark) => view.state.usedMarks.includes(mark))) return null;
+  if (!hasNewUrgentMark(view)) return null;
   return { ...withMarksUsed(view), rollout: { ...view.rollout, isUrgent: true } };
 }
 
 /** Records the marks that the sources have now, so that they make no later edit urgent. */
-export function withMarksUsed(view: View): State {
-  const { usedMarks } = view.state;
-  const present = presentMarks(view);
-  const older = usedMarks.filter((mark) => !present.includes(mark));
-  return { ...view.state, usedMarks: [...older, ...present].slice(-MAX_USED_MARKS) };
-}
-
-function presentMarks({ source }: View): readonly string[] {
-  return source.kind === 'present' ? (source.urgentMarks ?? []).slice(0, MAX_USED_MARKS) : [];
+export function withMarksUsed({ source, state }: View): State {
+  const { urgentMarks = [], allMarks = urgentMarks } = source.kind === 'present' ? source : {};
+  const used = [...new Set([...state.usedMarks, ...urgentMarks])];
+  const forgotten = used.filter((mark) => !allMarks.includes(mark)).slice(0, -MAX_OLDER_MARKS);
+  return { ...state, usedMarks: used.filter((mark) => !forgotten.includes(mark)) };
 }
