@@ -3,6 +3,7 @@
 export { assignRevisions } from './assign.ts';
 export { rollingOwners } from './busy-workloads.ts';
 export { addsSidecarsNow, mayChangeDriver, replacesForAuto, replacesNow } from './choose-driver.ts';
+export { endDetachedPods } from './detached.ts';
 export { fateOfDetached } from './detached-without-policy.ts';
 export { NO_EXEMPTIONS, planExemptions } from './exemptions.ts';
 export {

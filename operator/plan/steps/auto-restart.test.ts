@@ -218,3 +218,15 @@ test('a revert replaces the pods if the app does not read it, although the edit 
   const { replaced, loaded } = await playEdit(fake, BEFORE);
   assert.deepEqual([replaced, loaded], [4, [BEFORE]]);
 });
+
+test('a wave without a bake does not pass its replacement on to the next wave', async () => {
+  const waves = ([1, '50%', '100%'] as const).map((upTo) => ({
+    upTo,
+    bakeMs: 0,
+    approval: false,
+    spread: null,
+  }));
+  const fake = await anAutoCluster(WATCHES, { policy: { waves } });
+  const { outcome, replaced } = await playEdit(fake, 'good 2, port 80');
+  assert.deepEqual({ outcome, replaced }, { outcome: 'Succeeded', replaced: 1 });
+});

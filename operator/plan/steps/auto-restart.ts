@@ -18,11 +18,13 @@ import {
   type Arrival,
   findArrivals,
   findEvidence,
+  isLastWave,
   replacesOpenWave,
 } from '../../../lib/model/progress.ts';
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { baking, earliest } from '../../../lib/model/words.ts';
 import { judgeGates, lastComparison, measurementsOf, withEvidence } from '../judge/index.ts';
+import { endDetachedPods } from '../move/index.ts';
 import {
   classifyLoad,
   describeEdit,
@@ -31,6 +33,7 @@ import {
   type Load,
 } from '../pods/index.ts';
 import {
+  type ActiveRollout,
   type ActiveView,
   currentRestart,
   isActive,
@@ -53,6 +56,8 @@ export type AutoStep =
 /** For a wave whose pods have all answered. `isOver`: nothing else keeps the wave open. */
 export function chooseAutoStep(view: ActiveView, isOver: boolean): AutoStep {
   const { policy, replacesPods, state, rollout } = view;
+  if (policy.auto !== undefined && isOver && isEndingReplacement(view))
+    return { kind: 'wait', until: null, reasons: [baking(view.candidate, rollout.wave, policy)] };
   if (policy.auto === undefined || replacesPods) return { kind: 'go on', state };
   const loads = classifyLoads(view);
   const withKind = (kind: Load['kind']) => loads.filter(({ load }) => load.kind === kind);
@@ -73,6 +78,20 @@ export function chooseAutoStep(view: ActiveView, isOver: boolean): AutoStep {
   const begunAgain = { ...withoutBake(rollout), canaries: [], progressedAt: view.now };
   const recorded = recordChoice(view, noted, replacesAll);
   return { kind: 'replace', state: { ...recorded, rollout: begunAgain } };
+}
+
+/**
+ * This plan deletes a pod that the wave has replaced. Until that pod is gone, the next wave would
+ * replace its pods, too. A delete that was refused is not awaited.
+ */
+function isEndingReplacement(view: ActiveView): boolean {
+  if (!isReplacedWave(view, view.rollout) || isLastWave(view.rollout)) return false;
+  const { deleteDetached } = endDetachedPods(view);
+  return view.removed.some((pod) => deleteDetached.includes(pod.uid) && !pod.unreplaced);
+}
+
+function isReplacedWave({ state, candidate }: View, rollout: ActiveRollout): boolean {
+  return replacesOpenWave({ ...state, candidate, rollout: rollout.number, wave: rollout.wave });
 }
 
 function recordChoice(view: ActiveView, state: State, replacesAll: boolean): State {
@@ -152,9 +171,7 @@ export function sayAutoRestart(view: View): readonly Reason[] {
   const { state, policy, rollout, candidate, replacesPods } = view;
   if (policy.auto === undefined || !replacesPods || !isActive(rollout)) return [];
   if (currentRestart(rollout) !== null) return [];
-  const position = { ...state, candidate, rollout: rollout.number, wave: rollout.wave };
-  const isProving = rollout.wave === 0 && replacesOpenWave(position);
-  if (isProving) return [{ reason: 'ProvingFiles' }];
+  if (rollout.wave === 0 && isReplacedWave(view, rollout)) return [{ reason: 'ProvingFiles' }];
   // An only pod keeps its predecessor through the next wave.
   const hasProved = findEvidence(state, candidate)?.replacedWave?.wave === 0;
   return hasProved ? [] : [{ reason: 'ReplacingUnread' }];
