@@ -94,8 +94,10 @@ export function createRoleBinder(bindings: WatchedBindings, context: ReportConte
         if (!isRefused(error)) throw error;
       });
     const path = pathOf(ROLE_BINDINGS, { namespace, name: role.name });
-    await kube.remove(path, { preconditions: { uid: binding?.uid } }).catch(nullIf('Conflict'));
-    log.info({ namespace, name: role.name }, 'a RoleBinding was deleted');
+    await kube
+      .remove(path, { preconditions: { uid: binding?.uid } })
+      .then(() => log.info({ namespace, name: role.name }, 'a RoleBinding was deleted'))
+      .catch(nullIf('Conflict'));
   }
 
   function reportWait(namespace: string, waitsFor: string | null): void {

@@ -35,6 +35,7 @@ const DEBOUNCE_MS = 500;
  */
 const PAUSE_MS = 1_000;
 const MAX_RETRY_MS = 3_600_000;
+const REFUSED = 'a message did not arrive: the receiver refused it';
 
 /**
  * Sends rollout messages in the background, so no rollout waits for a receiver.
@@ -188,10 +189,7 @@ async function deliver(
       if (delivery.kind === 'refused') {
         refused.add(id);
         refusals.set(uid, { lastId: id, times, until: now() + retryMs(times) });
-        log.warn(
-          { receiver: receiver.name, id, message: delivery.reason },
-          'a message did not arrive: the receiver refused it',
-        );
+        log.warn({ receiver: receiver.name, id, message: delivery.reason }, REFUSED);
         continue;
       }
       refusals.delete(uid);
@@ -239,9 +237,8 @@ async function deliverHeld(
     const delivery = await send(receiver, message, context, signal);
     onAnswer(receiver.name, delivery.kind);
     if (delivery.kind === 'away') return delivery;
-    const fields = { receiver: receiver.name, id };
     if (delivery.kind === 'refused')
-      log.warn(fields, 'a message did not arrive: the receiver refused it');
+      log.warn({ receiver: receiver.name, id, message: delivery.reason }, REFUSED);
     done.add(id);
   }
   return null;
