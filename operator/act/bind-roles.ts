@@ -94,10 +94,9 @@ export function createRoleBinder(bindings: WatchedBindings, context: ReportConte
         if (!isRefused(error)) throw error;
       });
     const path = pathOf(ROLE_BINDINGS, { namespace, name: role.name });
-    await kube
-      .remove(path, { preconditions: { uid: binding?.uid } })
-      .then(() => log.info({ namespace, name: role.name }, 'a RoleBinding was deleted'))
-      .catch(nullIf('Conflict'));
+    const preconditions = { uid: binding?.uid };
+    const isDeleted = await kube.remove(path, { preconditions }).catch(nullIf('Conflict'));
+    if (isDeleted) log.info({ namespace, name: role.name }, 'a RoleBinding was deleted');
   }
 
   function reportWait(namespace: string, waitsFor: string | null): void {

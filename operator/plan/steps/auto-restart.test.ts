@@ -219,14 +219,30 @@ test('a revert replaces the pods if the app does not read it, although the edit 
   assert.deepEqual([replaced, loaded], [4, [BEFORE]]);
 });
 
+const NO_BAKES = ([1, '50%', '100%'] as const).map((upTo) => ({
+  upTo,
+  bakeMs: 0,
+  approval: false,
+  spread: null,
+}));
+
 test('a wave without a bake does not pass its replacement on to the next wave', async () => {
-  const waves = ([1, '50%', '100%'] as const).map((upTo) => ({
-    upTo,
-    bakeMs: 0,
-    approval: false,
-    spread: null,
-  }));
-  const fake = await anAutoCluster(WATCHES, { policy: { waves } });
+  const fake = await anAutoCluster(WATCHES, { policy: { waves: NO_BAKES } });
   const { outcome, replaced } = await playEdit(fake, 'good 2, port 80');
   assert.deepEqual({ outcome, replaced }, { outcome: 'Succeeded', replaced: 1 });
+});
+
+test('a replaced pod that never goes does not keep the rollout in its bake', async () => {
+  const fake = await anAutoCluster(WATCHES, { policy: { waves: NO_BAKES, deadlineMs: 120_000 } });
+  const { driver } = fake;
+  fake.driver = {
+    ...driver,
+    act: (it, situation, { restarts, ...plan }) =>
+      driver.act(it, situation, {
+        ...plan,
+        restarts: restarts && { ...restarts, deleteDetached: [] },
+      }),
+  };
+  fake.text = 'good 2, port 80';
+  assert.ok(await fake.runs(600, () => fake.progress?.phase === 'Degraded'), fake.message);
 });

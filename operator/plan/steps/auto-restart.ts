@@ -23,7 +23,13 @@ import {
 } from '../../../lib/model/progress.ts';
 import type { Millis, Reason, TargetPod } from '../../../lib/model/situation.ts';
 import { baking, earliest } from '../../../lib/model/words.ts';
-import { judgeGates, lastComparison, measurementsOf, withEvidence } from '../judge/index.ts';
+import {
+  judgeGates,
+  lastComparison,
+  measurementsOf,
+  progressDeadline,
+  withEvidence,
+} from '../judge/index.ts';
 import { endDetachedPods } from '../move/index.ts';
 import {
   classifyLoad,
@@ -56,9 +62,15 @@ export type AutoStep =
 /** For a wave whose pods have all answered. `isOver`: nothing else keeps the wave open. */
 export function chooseAutoStep(view: ActiveView, isOver: boolean): AutoStep {
   const { policy, replacesPods, state, rollout } = view;
-  if (policy.auto !== undefined && isOver && isEndingReplacement(view))
-    return { kind: 'wait', until: null, reasons: [baking(view.candidate, rollout.wave, policy)] };
-  if (policy.auto === undefined || replacesPods) return { kind: 'go on', state };
+  if (policy.auto === undefined) return { kind: 'go on', state };
+  const deadline = isOver && isEndingReplacement(view) ? progressDeadline(view) : null;
+  if (deadline !== null && view.now < deadline)
+    return {
+      kind: 'wait',
+      until: deadline,
+      reasons: [baking(view.candidate, rollout.wave, policy)],
+    };
+  if (replacesPods) return { kind: 'go on', state };
   const loads = classifyLoads(view);
   const withKind = (kind: Load['kind']) => loads.filter(({ load }) => load.kind === kind);
   const pending = withKind('pending');

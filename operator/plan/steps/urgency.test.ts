@@ -38,3 +38,11 @@ test('a mark that stays on its source is never forgotten, and the others are bou
   assert.equal(await edit(['left']), false);
   assert.equal(fake.progress.usedMarks.length, 18);
 });
+
+test('a revert is not urgent, however long the old mark had been on its source', async () => {
+  const { edit } = await anApp();
+  await edit(['old']);
+  for (const mark of marks(40)) await edit([mark], ['old']);
+  await edit(['new'], ['mark-39']);
+  assert.equal(await edit(['old'], ['mark-39']), false);
+});

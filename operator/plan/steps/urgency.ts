@@ -26,6 +26,6 @@ export function followUrgentMark(view: View): State | null {
 export function withMarksUsed({ source, state }: View): State {
   const { urgentMarks = [], allMarks = urgentMarks } = source.kind === 'present' ? source : {};
   const used = [...new Set([...state.usedMarks, ...urgentMarks])];
-  const forgotten = used.filter((mark) => !allMarks.includes(mark)).slice(0, -MAX_OLDER_MARKS);
-  return { ...state, usedMarks: used.filter((mark) => !forgotten.includes(mark)) };
+  const older = used.filter((mark) => !allMarks.includes(mark)).slice(-MAX_OLDER_MARKS);
+  return { ...state, usedMarks: [...older, ...used.filter((mark) => allMarks.includes(mark))] };
 }
