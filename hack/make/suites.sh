@@ -274,7 +274,6 @@ part_programs() {
   node --test test/third-party/programs/main.ts || failed=1
   node --test --test-timeout=900000 test/third-party/programs/profiles.test.ts || failed=1
   node --test test/third-party/programs/commands/programs.test.ts || failed=1
-  NODES=3 progress 'two more nodes, for a DaemonSet' add_nodes programs
   node --test test/third-party/programs/auto.test.ts || failed=1
 }
 
