@@ -116,7 +116,6 @@ function buildSpec(kind: string, replicas: number, template: ReturnType<typeof b
   const nodeSelector = { 'kubernetes.io/os': replicas === 0 ? 'none' : 'linux' };
   return {
     replicas: undefined,
-    updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
     template: { ...template, spec: { ...template.spec, nodeSelector } },
   };
 }
