@@ -48,8 +48,11 @@ export async function openAutoShop(stage: Stage, options: Options = {}) {
   const name = `${kind.toLowerCase()}/web`;
   const wait = () =>
     plugin(['wait', name, '-n', stage.namespace, '--timeout=14m'], { maxMs: 900_000 });
-  const workload = (count: number) =>
-    workloadOf('web', { kind, more: buildSpec(kind, count, buildTemplate(options)) });
+  const more = {
+    template: buildTemplate(options),
+    ...(kind === 'DaemonSet' && { replicas: undefined }),
+  };
+  const workload = (count: number) => workloadOf('web', { kind, replicas: count, more });
   const policyName = handle ? 'web' : name.replace('/', '-');
 
   if (isAuto)
@@ -108,16 +111,6 @@ function buildTemplate({ probe, startSeconds = 0, checksSymlink }: Options) {
   }));
   const volumes = [...spec.volumes, { name: 'db', secret: { secretName: 'db' } }];
   return { metadata, spec: { ...spec, containers, volumes } };
-}
-
-/** A DaemonSet has a pod on each node, or none. */
-function buildSpec(kind: string, replicas: number, template: ReturnType<typeof buildTemplate>) {
-  if (kind !== 'DaemonSet') return { replicas, template };
-  const nodeSelector = { 'kubernetes.io/os': replicas === 0 ? 'none' : 'linux' };
-  return {
-    replicas: undefined,
-    template: { ...template, spec: { ...template.spec, nodeSelector } },
-  };
 }
 
 function buildPolicy(kind: string, className: string, handle: object): object {
