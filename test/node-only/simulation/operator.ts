@@ -164,7 +164,9 @@ export function collect(context: Context, operator: Operator): void {
   const hasLeaseExpired = context.time.now() > (operator.deposedAt ?? Infinity) + RENEW_DEADLINE_MS;
   if (operator.isCollecting || hasLeaseExpired) return;
   operator.isCollecting = true;
-  void collectRevisions(operator.context)
+  // The collector's list must not replace what a running reconcile has observed.
+  const pods = { ...operator.context.pods, list: () => [...operator.watches.pods.known.values()] };
+  void collectRevisions({ ...operator.context, pods })
     .catch((error: unknown) => {
       if (!(error instanceof KubeError)) context.failed(error);
     })
