@@ -14,11 +14,11 @@ async function anApp() {
     const revision = `edit-${++edits}`;
     fake.source = { kind: 'present', revision, urgentMarks, allMarks: [...others, ...urgentMarks] };
     let isUrgent = false;
-    for (let second = 0; second < 600 && fake.progress.stable !== revision; second += 1) {
+    for (let second = 0; second < 600 && fake.progress?.stable !== revision; second += 1) {
       await fake.runs(1);
-      isUrgent ||= fake.progress.isUrgent;
+      isUrgent ||= fake.progress?.isUrgent === true;
     }
-    assert.equal(fake.progress.stable, revision);
+    assert.equal(fake.progress?.stable, revision);
     return isUrgent;
   };
   return { fake, edit };
@@ -36,7 +36,7 @@ test('a mark that stays on its source is never forgotten, and the others are bou
   await edit(['left']);
   for (const mark of marks(40)) assert.equal(await edit([mark], ['left']), true);
   assert.equal(await edit(['left']), false);
-  assert.equal(fake.progress.usedMarks.length, 18);
+  assert.equal(fake.progress?.usedMarks.length, 18);
 });
 
 test('a revert is not urgent, however long the old mark had been on its source', async () => {
