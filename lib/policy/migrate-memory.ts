@@ -94,11 +94,16 @@ function buildTable(
     ]),
     ...[...Map.groupBy(versions, ({ name }) => name)].map(([name, own]) => [
       `Secret/${name}`,
-      { versions: own.map(({ name: _, ...version }) => ({ ...version, since: 0 })) },
+      { versions: own.map(toVersion) },
     ]),
     ...old.refusedConfigMaps.map(({ source, ...refused }) => [`ConfigMap/${source}`, { refused }]),
     ...old.startupSources.map(({ source, ...live }) => [source, { live }]),
   ] as unknown as PartialRecord[]);
+}
+
+function toVersion(named: { readonly name: string }): object {
+  const { name: _, ...version } = named;
+  return { ...version, since: 0 };
 }
 
 /** 0.1 stored no verdict on the sources, so it follows from the reasons and the quarantine. */

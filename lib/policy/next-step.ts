@@ -47,9 +47,12 @@ export function sayNextStep(
   const { name, namespace } = metadata;
   const given = { policy: name, namespace, frozenNamespace: memory?.frozenNamespace, isRefused };
   const step = repair ?? revert ?? COMMANDS[chosen.command]({ ...chosen, ...given });
-  const isAboutFailure = chosen.command === 'abort' || (chosen.command === 'fix' && isRefused);
-  const mayBeIntended = isAboutFailure && hasOnlyErrorsGateFailed(status, statements);
+  const mayBeIntended = isAboutFailure(facts) && hasOnlyErrorsGateFailed(status, statements);
   return mayBeIntended ? `${step}; ${sayIfIntended(metadata, isRefused)}` : step;
+}
+
+function isAboutFailure({ command, isRefused }: Choice & RevertFacts): boolean {
+  return command === 'abort' || (command === 'fix' && isRefused);
 }
 
 function sayIfIntended({ name, namespace }: Explained['metadata'], isRefused: boolean): string {

@@ -80,20 +80,26 @@ export function containerOf(
   const bootedAt = findBoot([status]);
   const lastRunMs = runMs(lastState);
   const isRunning = state?.running?.startedAt !== undefined;
-  const exit = state?.terminated ?? lastState?.terminated;
-  const exitedAt = Date.parse(exit?.finishedAt ?? '');
-  // Unlike `exit`, this may be a run that was stopped.
-  const lastRun = status.state?.terminated ?? status.lastState?.terminated;
   return {
     name,
     ready,
     id: isRunning ? (containerID?.replace(/^[a-z-]+:\/\//, '') ?? null) : null,
     starts: startsOf([lastState, state], before.get(name)?.starts).filter((at) => at >= bootedAt),
-    endedAt: state?.running === undefined ? exitedAt || null : null,
+    endedAt: endedAt(state, lastState),
     ...(restartCount > 1 && lastRunMs >= 0 && { lastRunMs }),
-    ...(exitedAt > 0 && { lastExit: { at: exitedAt, code: exit?.exitCode ?? 0 } }),
-    ...(lastRun?.reason === RESIZED && { resizedAt: Date.parse(lastRun.finishedAt ?? '') || 0 }),
+    ...readLastExit(state?.terminated ?? lastState?.terminated),
+    ...readResize(status),
   };
+}
+
+function readResize({ state, lastState }: ContainerStatus): Pick<Container, 'resizedAt'> {
+  const run = state?.terminated ?? lastState?.terminated;
+  return run?.reason === RESIZED ? { resizedAt: Date.parse(run.finishedAt ?? '') || 0 } : {};
+}
+
+function readLastExit(run: ContainerState['terminated']): Pick<Container, 'lastExit'> {
+  const at = Date.parse(run?.finishedAt ?? '');
+  return at > 0 ? { lastExit: { at, code: run?.exitCode ?? 0 } } : {};
 }
 
 /**
@@ -125,6 +131,12 @@ export function findBoot(statuses: readonly ContainerStatus[]): number {
 function runMs(state: ContainerState | undefined): number {
   const run = state?.terminated;
   return Date.parse(run?.finishedAt ?? '') - Date.parse(run?.startedAt ?? '');
+}
+
+function endedAt(state?: ContainerState, lastState?: ContainerState): number | null {
+  if (state?.running !== undefined) return null;
+  const lastRun = state?.terminated ?? lastState?.terminated;
+  return Date.parse(lastRun?.finishedAt ?? '') || null;
 }
 
 export function startsOf(

@@ -5,12 +5,7 @@
 import { FIELD_MANAGER, type Metadata } from '../kube/client.ts';
 import { cut } from '../text/cut.ts';
 import { listKeysRead } from './keys-read.ts';
-import {
-  findAddedContainers,
-  findConfigReader,
-  listAddedSources,
-  mountsAny,
-} from './pod-additions.ts';
+import { findAddedContainers, findConfigReader, listAddedSources } from './pod-additions.ts';
 import {
   boundReferences,
   boundVariables,
@@ -39,7 +34,6 @@ import {
 import {
   isClusterConfig,
   isLiveVolume,
-  listMounts,
   optionalIn,
   type PodSpec,
   readOnceIn,
@@ -120,19 +114,13 @@ export function readPodConfig(
   const { addedSources = [], addedContainers = [] } =
     before ?? readAdditions(metadata, spec, refersTo);
   const configReader = hasSidecar ? (before?.configReader ?? findConfigReader(spec)) : undefined;
-  const keysRead = before ? before.keysRead : listKeysRead(spec, metadata.name ?? '');
-  const commands = listMounts(spec.initContainers ?? [])
-    .filter(isCommandMount)
-    .slice(0, MAX_COMMANDS)
-    .map(({ name }) => name.slice(-8));
   return {
-    ...(keysRead && { keysRead }),
-    ...(commands.length > 0 && { commands }),
+    ...readKeys(metadata, spec, before),
+    ...readCommands(spec),
     ...(hasSidecar && readVolumeSizes(spec)),
     ...(hasSidecar && readFileReaders(spec)),
     ...(configReader !== undefined && { configReader }),
-    ...(addedSources.length > 0 && { addedSources }),
-    ...(addedContainers.length > 0 && { addedContainers }),
+    ...withoutEmptyAdditions(addedSources, addedContainers),
     ...(refersTo.length > 0 && { refersTo }),
     ...(startsOn.length > 0 && { startsOn }),
     ...(optional.length > 0 && { optional }),
@@ -182,6 +170,29 @@ function readReferences(spec: Partial<PodSpec>, hasSidecar: boolean, before?: Po
   };
 }
 
+function readKeys({ name = '' }: Metadata, spec: Partial<PodSpec>, before?: PodConfig) {
+  const keysRead = before ? before.keysRead : listKeysRead(spec, name);
+  return keysRead && { keysRead };
+}
+
+function withoutEmptyAdditions(
+  addedSources: readonly string[],
+  addedContainers: readonly string[],
+) {
+  return {
+    ...(addedSources.length > 0 && { addedSources }),
+    ...(addedContainers.length > 0 && { addedContainers }),
+  };
+}
+
+function readCommands({ initContainers = [] }: Partial<PodSpec>): Pick<PodConfig, 'commands'> {
+  const commands = initContainers
+    .flatMap(({ volumeMounts = [] }) => volumeMounts.filter(isCommandMount))
+    .slice(0, MAX_COMMANDS)
+    .map(({ name }) => name.slice(-8));
+  return commands.length === 0 ? {} : { commands };
+}
+
 /** A sidecar that was written by hand has its volumes in other folders, and sizes them itself. */
 function readVolumeSizes({
   initContainers = [],
@@ -207,7 +218,7 @@ function readFileReaders({
   const readers = sidecars.map(({ name, volumeMounts = [] }) => {
     const filled = volumeMounts.filter(({ mountPath }) => mountPath.startsWith(VOLUMES_FOLDER));
     const volumes = new Set(filled.map((it) => it.name));
-    const mounting = apps.filter((app) => mountsAny(app, volumes));
+    const mounting = apps.filter((app) => app.volumeMounts?.some((it) => volumes.has(it.name)));
     return [name, mounting.map((it) => it.name)] as const;
   });
   const isOnlyContainer = apps.length === 1 && readers.every(([, names]) => names.length === 1);

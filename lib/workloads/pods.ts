@@ -126,8 +126,6 @@ export function stripPod(
   const sidecarShare = readSidecarShare(spec);
   const { deletionTimestamp } = metadata;
   const terminating = deletionTimestamp !== undefined;
-  const named = [...sidecars].filter((name) => name !== SIDECAR_CONTAINER);
-  const wasLostAt = before?.lostAt ?? before?.wasLostAt;
 
   const pod: Pod = {
     uid: metadata.uid,
@@ -143,8 +141,7 @@ export function stripPod(
     ip: status.podIP ?? null,
     ...ownerOf(metadata),
     ...(controller !== undefined && { controllerUid: controller }),
-    managed: sidecars.has(SIDECAR_CONTAINER),
-    ...(named.length > 0 && { sidecars: named.slice(0, MAX_SIDECARS) }),
+    ...describeSidecars(sidecars),
     ...(sidecarShare && { sidecarShare }),
     ...resizes,
     ...(hasOutsideSecret({ metadata, spec: wholeSpec }) && { hasOutsideSecret: true }),
@@ -157,7 +154,7 @@ export function stripPod(
     ...readReadinessGates(spec, status),
     ...(hasExceededStorage(status) && { isEvicted: true }),
     ...usersIn(spec, sidecars, status),
-    ...(wasLostAt !== undefined && { wasLostAt }),
+    ...keepLastLostAt(before),
   };
   return isMarkedLost(status) ? asLost(pod, pod.unreadySince) : withAwaitedKeys(pod, spec);
 }
@@ -208,6 +205,11 @@ function findInitializing(
   return { initializing: containerOf(lastStarted, byName(before && [before])) };
 }
 
+function keepLastLostAt(before?: Pod): Pick<Pod, 'wasLostAt'> {
+  const wasLostAt = before?.lostAt ?? before?.wasLostAt;
+  return wasLostAt === undefined ? {} : { wasLostAt };
+}
+
 /**
  * Whether the pod's node has stopped responding. The node controller then sets Ready to False
  * without a reason, and leaves the kubelet's ContainersReady at True.
@@ -248,6 +250,14 @@ function hasExceededStorage(status: PodStatus): boolean {
 function listSidecars(spec: Partial<PodSpec>): ReadonlySet<string> {
   const sidecars = containersIn(spec).filter(isSidecarContainer);
   return new Set(sidecars.map(({ name }) => name));
+}
+
+function describeSidecars(names: ReadonlySet<string>): Pick<Pod, 'managed' | 'sidecars'> {
+  const sidecars = [...names].filter((name) => name !== SIDECAR_CONTAINER);
+  return {
+    managed: names.has(SIDECAR_CONTAINER),
+    ...(sidecars.length > 0 && { sidecars: sidecars.slice(0, MAX_SIDECARS) }),
+  };
 }
 
 /** Most pods set their user in the spec, or run as root. Nothing is cached for those. */

@@ -79,26 +79,18 @@ export function stripTemplate(
   const controller = controllerIn(ownerReferences);
   const isReplicaSet = spec !== undefined;
   const template = spec?.template ?? data?.spec?.template;
-  const numberKey =
-    controller?.kind === 'Rollout' ? ARGO_REVISION_ANNOTATION : SET_ANNOTATIONS.revision;
-  const number = revision ?? (Number(annotations[numberKey]) || 0);
-  const ownerUid = controllerUid(ownerReferences);
-  const podControllerUid = isReplicaSet ? metadata.uid : ownerUid;
-  const createdAt = Date.parse(metadata.creationTimestamp ?? '') || 0;
-  // Kubernetes gives a template a new revision number when the workload returns to it.
-  const isRenumbered = before !== undefined && before.number !== number;
+  const number = revision ?? readSetNumber(metadata);
   const bound = parseBound(metadata.labels?.[BOUND_LABEL]);
   return {
     namespace: metadata.namespace ?? '',
     name: metadata.name,
     owner: controller === undefined ? null : workloadId(controller.kind, controller.name),
     number,
-    ...(ownerUid && { ownerUid }),
-    ...(podControllerUid && { podControllerUid }),
+    ...readUids(metadata, isReplicaSet),
     ...readCreation(metadata),
     ...describePods(template, before),
     ...(isSpecTooLarge(template?.spec) && { isTooLarge: true }),
-    since: isRenumbered ? now() : (before?.since ?? createdAt),
+    ...readHistory(metadata, number, before, now),
     ...(isReplicaSet && {
       size: spec.replicas ?? 1,
       desired: Number(annotations[SET_ANNOTATIONS.desired]) || 0,
@@ -106,6 +98,22 @@ export function stripTemplate(
     ...digestWhole(template, before),
     ...(bound !== null && { bound }),
   };
+}
+
+function readSetNumber({ annotations = {}, ownerReferences = [] }: Metadata): number {
+  const isOfRollout = controllerIn(ownerReferences)?.kind === 'Rollout';
+  return (
+    Number(annotations[isOfRollout ? ARGO_REVISION_ANNOTATION : SET_ANNOTATIONS.revision]) || 0
+  );
+}
+
+function readUids(
+  { uid, ownerReferences }: KubeObject['metadata'],
+  isReplicaSet: boolean,
+): Pick<Template, 'ownerUid' | 'podControllerUid'> {
+  const ownerUid = controllerUid(ownerReferences);
+  const podControllerUid = isReplicaSet ? uid : ownerUid;
+  return { ...(ownerUid && { ownerUid }), ...(podControllerUid && { podControllerUid }) };
 }
 
 export function readCreation({
@@ -144,6 +152,21 @@ function describePods(
     ...(checksums.length > 0 && { checksums }),
     ...(restartedAt !== undefined && { restartedAt: cut(restartedAt, 40) }),
   };
+}
+
+/**
+ * When the template became its workload's newest. Kubernetes gives a template a new revision number
+ * when the workload returns to it.
+ */
+function readHistory(
+  metadata: RawTemplate['metadata'],
+  number: number,
+  before: Template | undefined,
+  now: () => number,
+): Pick<Template, 'since'> {
+  const createdAt = Date.parse(metadata.creationTimestamp ?? '') || 0;
+  const isRenumbered = before !== undefined && before.number !== number;
+  return { since: isRenumbered ? now() : (before?.since ?? createdAt) };
 }
 
 /** `web-5d9c7b`: the ReplicaSet or ControllerRevision from which a pod of that owner was made. */

@@ -160,10 +160,7 @@ export function stripWorkload(
 ): Workload {
   const wanted = kind === 'DaemonSet' ? (status.desiredNumberScheduled ?? 0) : (spec.replicas ?? 1);
   const owner = workloadId(kind, metadata.name);
-  const { generation, annotations } = metadata;
-  const onStable = annotations?.[ON_STABLE_ANNOTATION];
-  const { type } = readStrategy(kind, spec);
-  const hasKnownStrategy = !type || KNOWN_STRATEGIES[kind].includes(type);
+  const { generation } = metadata;
   const keepsPods = readKeepsPods(kind, spec, status);
   const controller = controllerUid(metadata.ownerReferences);
   return {
@@ -179,16 +176,25 @@ export function stripWorkload(
     ...readPodCreation(kind, spec, status),
     ...(keepsPods !== null && { keepsPods }),
     minReadyMs: (spec.minReadySeconds ?? 0) * 1000,
-    ...(annotations?.[RUN_TWICE_ANNOTATION] === 'true' && { canRunTwice: true }),
-    ...(onStable && { restartsOnStable: cut(onStable, MAX_NAME_LENGTH) }),
+    ...readOurAnnotations(metadata),
     ...readPodTemplate(kind, spec.template),
     ...(kind === 'DaemonSet' &&
       spec.selector && { matchLabels: boundLabels(spec.selector.matchLabels) }),
     // Of several values of `ownPace`, the last one counts.
-    ...(!hasKnownStrategy && { ownPace: 'UnknownStrategy' }),
+    ...(!hasKnownStrategy(kind, spec) && { ownPace: 'UnknownStrategy' }),
     ...readPace(metadata, spec),
     ...readControllerState(metadata, status),
     ...readArgoFields(owner, spec, status),
+  };
+}
+
+function readOurAnnotations({
+  annotations,
+}: RawWorkload['metadata']): Pick<Workload, 'canRunTwice' | 'restartsOnStable'> {
+  const onStable = annotations?.[ON_STABLE_ANNOTATION];
+  return {
+    ...(annotations?.[RUN_TWICE_ANNOTATION] === 'true' && { canRunTwice: true }),
+    ...(onStable && { restartsOnStable: cut(onStable, MAX_NAME_LENGTH) }),
   };
 }
 
@@ -233,6 +239,11 @@ const KNOWN_STRATEGIES: Readonly<Record<WorkloadKind, readonly string[]>> = {
   DaemonSet: ['RollingUpdate', 'OnDelete'],
   Rollout: [],
 };
+
+function hasKnownStrategy(kind: WorkloadKind, spec: Spec): boolean {
+  const { type } = readStrategy(kind, spec);
+  return !type || KNOWN_STRATEGIES[kind].includes(type);
+}
 
 function readStrategy(kind: WorkloadKind, { strategy, updateStrategy }: Spec): RawStrategy {
   return (kind === 'Deployment' ? strategy : updateStrategy) ?? {};

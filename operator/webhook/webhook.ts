@@ -37,7 +37,7 @@ import {
   UNPINNABLE_ANNOTATION,
 } from '../../lib/workloads/pod-marks.ts';
 import { isSpecTooLarge, TOO_LARGE_MESSAGE } from '../../lib/workloads/pod-size.ts';
-import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
+import { type PodManifest } from '../../lib/workloads/pod-spec.ts';
 import {
   buildResponse,
   buildRetryResponse,
@@ -58,7 +58,7 @@ import { pinCronJobPod } from './cron-jobs.ts';
 import type { BeginDeferral } from './defer-pods.ts';
 import type { FindPolicies } from './find-policies.ts';
 import type { NoticeFixes } from './fixed-edits.ts';
-import type { Pinning, PinRequest, ReviewTiming } from './pinning.ts';
+import { type Pinning, type PinRequest } from './pinning.ts';
 import type { RefusalGuard } from './refused-pods.ts';
 import type { AskFailing } from './slots/ask-slot.ts';
 
@@ -112,6 +112,8 @@ const WATCH_LAG_MS = 100;
 const MIN_REVIEW_MS = 500;
 
 const LEFT_AS_IT_IS = 'fleet-reload leaves this pod as it is';
+
+type ReviewTiming = Required<Pick<PinRequest, 'isHurried' | 'isRepeat' | 'timeLeftMs'>>;
 
 /**
  * Returns the handler for the body of an AdmissionReview. The answer has a patch for the pod, or
@@ -214,20 +216,22 @@ async function reviewPod(
   const found = await policiesFor(review.namespace, newPod, timing.isHurried);
   const policies = (await noticeFixes?.(found, newPod, timing)) ?? found;
   const cronJobPod = pinCronJobPod(newPod, policies, Date.now());
-  if (cronJobPod !== null) {
-    const message = 'an edit was refused, so this CronJob starts on the last good content';
-    return { ...admit(review, cronJobPod), result: 'pinned', fields: { message } };
-  }
+  if (cronJobPod !== null) return answerCronJob(review, cronJobPod);
 
-  const withLeader = await withoutLeaderless(policies, newPod, options);
-  const wanted = inject(newPod, withLeader, review.namespace);
+  const wanted = inject(
+    newPod,
+    await withoutLeaderless(policies, newPod, options),
+    review.namespace,
+  );
   if (await mustAwaitAutoscaler(review, wanted, timing, options))
     return answerDeferred(review, 'this new workload may still get an autoscaler');
   const guard = review.dryRun ? undefined : options.guardRefusals;
   const injections = (await guard?.(wanted, policies)) ?? wanted;
   const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
   // One policy may pin the pod, while others give it sidecars.
-  const pinningPolicy = findPinningPolicy(newPod, withSidecars, policies);
+  const pinningPolicy = isOptedOut(newPod)
+    ? null
+    : findPinningPolicy(newPod, withSidecars, policies);
   const pinning =
     pinningPolicy &&
     (await pinOrAskSuccessor(
@@ -239,30 +243,49 @@ async function reviewPod(
     return await reviewPod(review, timing, options);
   }
 
-  const results = injections.flatMap((it) =>
-    it.kind === 'none' ? [] : toResult(it.policy, it, 'sidecar'),
-  );
-  if (pinningPolicy && pinning)
-    results.unshift(toResult(pinningPolicy.metadata.name, pinning, 'pin'));
-  // The first review may have known a policy that the watch does not show yet.
-  if (timing.isRepeat && results.length === 0)
-    return answerWithoutPolicy(review, newPod, injections);
-
+  const results = listResults(pinningPolicy, pinning, injections);
   const isPinned = pinning?.kind === 'pinned';
-  const changed = isPinned ? pinning.pod : withSidecars;
-  const admitted = await applyReads(changed, policies, { ...timing, isPinned }, options);
+  const admitted = await applyReads(
+    isPinned ? pinning.pod : withSidecars,
+    policies,
+    { ...timing, isPinned, wasUntouched: results.length === 0 },
+    options,
+  );
   if (results.length === 0) return answerWithoutPolicy(review, admitted, injections);
   const pod = annotateRefusals(admitted, results.filter(isRefusal), policies);
   return answerWithResults(review, pod, results, pinning);
+}
+
+function isOptedOut({ metadata }: PodManifest): boolean {
+  return metadata?.labels?.[INJECT_LABEL] === 'false';
+}
+
+function listResults(
+  pinningPolicy: ReloadPolicy | null,
+  pinning: Pinning | null,
+  injections: readonly Injection[],
+): readonly PolicyResult[] {
+  const pinResults =
+    pinningPolicy && pinning ? [toResult(pinningPolicy.metadata.name, pinning, 'pin')] : [];
+  const sidecarResults = injections.flatMap((it) =>
+    it.kind === 'none' ? [] : toResult(it.policy, it, 'sidecar'),
+  );
+  return [...pinResults, ...sidecarResults];
 }
 
 /** Writes what the pod reads beside its new pins: see apply-reads.ts. */
 async function applyReads(
   pod: PodManifest,
   policies: readonly ReloadPolicy[],
-  { isRepeat, isPinned }: ReviewTiming & { readonly isPinned: boolean },
+  {
+    isRepeat,
+    isPinned,
+    wasUntouched,
+  }: Readonly<Record<'isRepeat' | 'isPinned' | 'wasUntouched', boolean>>,
   { askFailing }: ReviewOptions,
 ): Promise<PodManifest> {
+  // The first review may have known a policy that the watch does not show yet.
+  if (isRepeat && wasUntouched) return pod;
   const selecting = policiesSelecting(identify(pod.metadata), policies);
   const told = withLiveStart(
     pod,
@@ -306,21 +329,19 @@ async function withoutLeaderless(
   return isAway ? policies.filter((it) => !affected.includes(it)) : policies;
 }
 
-/** The answer that lets `pod` in, in place of the pod that was sent. */
-function admit(review: PodReview, pod: object, warning: string | null = null) {
-  const patch = pod === review.pod ? [] : patchOf(review.pod, pod);
-  const answer: ReviewReply = { status: 200, body: buildResponse(review, patch, warning) };
-  return { answer, isUnchanged: patch.length === 0 };
-}
-
 function answerWithoutPolicy(
   review: PodReview,
   pod: PodManifest,
   injections: readonly Injection[],
 ): ReviewOutcome {
   const messages = injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
-  const fields = messages.length > 0 ? { message: messages.join('; ') } : {};
-  return { ...admit(review, pod), result: 'none', fields };
+  const patch = pod === review.pod ? [] : patchOf(review.pod, pod);
+  return {
+    answer: { status: 200, body: buildResponse(review, patch, null) },
+    result: 'none',
+    isUnchanged: patch.length === 0,
+    fields: messages.length > 0 ? { message: messages.join('; ') } : {},
+  };
 }
 
 /** `pod` is the pod as it is admitted. */
@@ -330,12 +351,15 @@ function answerWithResults(
   results: readonly PolicyResult[],
   pinning: Pinning | null,
 ): ReviewOutcome {
-  const admission = admit(review, pod, warningFor(results, review.pod as PodManifest, pod));
+  const patch = patchOf(review.pod, pod);
+  const isUnchanged = patch.length === 0;
+  const warning = warningFor(results, review.pod as PodManifest, pod);
   const message = joinMessages(results);
   const revision = pod.metadata?.annotations?.[REVISION_ANNOTATION];
   return {
-    ...admission,
-    result: overallResult(results, admission.isUnchanged),
+    answer: { status: 200, body: buildResponse(review, patch, warning) },
+    result: overallResult(results, isUnchanged),
+    isUnchanged,
     fields: {
       policy: results.map(({ policy }) => policy).join(', '),
       ...(pinning?.kind === 'pinned' && { revision }),
@@ -362,7 +386,22 @@ function answerUnread(
 ): ReviewOutcome {
   // An earlier review has given the warning, or has protected the pod while it was smaller.
   const warning = isRepeat ? null : `${LEFT_AS_IT_IS}: ${message}`;
-  return { ...admit(review, review.pod, warning), result: 'refused', fields: { message } };
+  return {
+    answer: { status: 200, body: buildResponse(review, [], warning) },
+    isUnchanged: true,
+    result: 'refused',
+    fields: { message },
+  };
+}
+
+function answerCronJob(review: PodReview, pod: PodManifest): ReviewOutcome {
+  const patch = patchOf(review.pod, pod);
+  return {
+    answer: { status: 200, body: buildResponse(review, patch, null) },
+    isUnchanged: patch.length === 0,
+    result: 'pinned',
+    fields: { message: 'an edit was refused, so this CronJob starts on the last good content' },
+  };
 }
 
 /**
@@ -387,7 +426,6 @@ function findPinningPolicy(
   withSidecars: PodManifest,
   policies: readonly ReloadPolicy[],
 ): ReloadPolicy | null {
-  if (newPod.metadata?.labels?.[INJECT_LABEL] === 'false') return null;
   const policy = replacingPolicy(identify(newPod.metadata), policies);
   if (!policy) return null;
   // Only a pod that a controller recreates may be pinned. Any other pod would keep its revision
@@ -472,7 +510,10 @@ const MAX_REASON_LENGTH = 1024;
  * not validated either yet.
  */
 function nameOf({ pod }: PodReview): string {
-  const { name, generateName } = (pod['metadata'] ?? {}) as Readonly<Record<string, unknown>>;
+  const { name, generateName } = (pod['metadata'] ?? {}) as {
+    readonly name?: unknown;
+    readonly generateName?: unknown;
+  };
   if (typeof name === 'string' && name !== '') return firstLine(name, MAX_NAME_LENGTH);
   return typeof generateName === 'string'
     ? `${firstLine(generateName, MAX_NAME_LENGTH)}…`

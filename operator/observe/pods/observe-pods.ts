@@ -4,7 +4,14 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { parseSourceKey } from '../../../crds/source.ts';
 import { hasChosenHandle, mayReplacePods, ownedBy } from '../../../lib/inject/claim.ts';
 import { HARMS, type Harm } from '../../../lib/model/delivery.ts';
-import type { Revision, Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
+import type {
+  Millis,
+  Progress,
+  Revision,
+  Situation,
+  TargetPod,
+  Uid,
+} from '../../../lib/model/situation.ts';
 import { listRecords } from '../../../lib/model/source-table.ts';
 import {
   findSource,
@@ -24,10 +31,9 @@ import { findHidingLoad } from './hidden-load.ts';
 import { withMissingKeys } from './missing-keys.ts';
 import { findPodsWithoutSidecar } from './missing-sidecars.ts';
 import type { PinnedCopies } from './pinned-copies.ts';
-import { createSidecarReader, type SidecarInput } from './reloading-pods.ts';
+import { createSidecarReader } from './reloading-pods.ts';
 import {
   findCanaryTemplates,
-  findWorkload,
   isOlderThanEdit,
   leavingPod,
   type PodInput,
@@ -42,9 +48,13 @@ import { addressesIn, budgetsOver, isTargetPod, topologyOf } from './selected-po
 import { makeRoom } from './small-volumes.ts';
 import { isReplacedNow } from './startup-keys.ts';
 
-type ReconcileInput = SidecarInput & {
+type ReconcileInput = {
+  readonly policy: ReloadPolicy;
+  readonly planned: Situation['policy'];
+  readonly progress: Progress | null;
   readonly workloads: Workloads;
   readonly reading: Reading;
+  readonly contents: readonly RevisionContent[];
   /** An older policy manages the same pods. */
   readonly hasConflict: boolean;
   readonly isBlockedByPreflight: boolean;
@@ -52,6 +62,7 @@ type ReconcileInput = SidecarInput & {
   readonly largeEdit: RevisionContent | null;
   readonly hasRevoked: boolean;
   readonly copies: PinnedCopies;
+  readonly now: Millis;
 };
 
 /**
@@ -72,10 +83,8 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const isOurs = ownedBy(policy);
   const isLeaving = isLeavingNow(reconcileInput, pods, context);
   const isObserving = policy.spec.mode === 'Observe';
-  const startedAt = progress?.startedAt ?? null;
 
-  const hasAnySidecar = addresses.size > 0;
-  const hasOldPins = needsReplacedPins(policy, pods, input, hasAnySidecar);
+  const hasOldPins = needsReplacedPins(policy, pods, input, addresses.size > 0);
   const { isReplacing, isReplacingNext } = judgeRestartOn(
     reconcileInput,
     pods,
@@ -94,6 +103,7 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
   const load = findHidingLoad(withOwnSidecar, input, harmOfRestart, context);
   const misfits = room.replaced.union(load.replaced);
   const renewed = isPinMode ? missing.awaitingSidecar.union(misfits) : misfits;
+  const hasAnySidecar = addresses.size > 0;
   const { isAddingSidecars, situation: ofPinMode } = judgePinMode(reconcileInput, renewed, {
     isReplacing,
     hasOldPins,
@@ -110,16 +120,15 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
     // Pods need no label to be observed.
     if (isObserving) return { ...restartingPod(pod, input), managed: true };
     if (usesReplacement && isSystemNamespace) return systemPod(pod, input);
-    if (isLeaving) {
-      // A policy that only reloads has not asked for restarts, so harm blocks its leave.
-      const workload = mayReplacePods(policy) ? undefined : findWorkload(pod, input);
-      const harm = input.harm ?? (workload ? harmOf(workload) : null);
-      return leavingPod(pod, isOurs(pod), { ...input, harm });
-    }
+    if (isLeaving) return leavingPod(pod, isOurs(pod), withLeavingHarm(policy, pod, input, harmOf));
     if (hasOldPin(policy, pod) && !isAddingSidecars)
       return { ...restartingPod(pod, input), ...(!usesReplacement && { managed: false }) };
     const hasSidecar = addresses.has(pod.uid);
-    const reloaded = () => ({ hasSidecar, running: runningOf(pod), startedAt });
+    const reloaded = () => ({
+      hasSidecar,
+      running: runningOf(pod),
+      startedAt: progress?.startedAt ?? null,
+    });
     if (isAddingSidecars) {
       const isAwaiting = renewed.has(pod.uid);
       const { pin, ...converted } = podOfRelease(pod, reloaded(), input);
@@ -177,9 +186,21 @@ function createHarmLookup(policy: ReloadPolicy, context: ObserveContext) {
 }
 
 function isReplaceable(pod: Pod, input: PodInput, harmOf: (workload: Workload) => Harm | null) {
-  const workload = findWorkload(pod, input);
+  const workload = pod.owner === null ? undefined : input.workloadOf(pod.owner.key);
   if (workload === undefined || (input.harm ?? harmOf(workload)) !== null) return false;
   return restartingPod(pod, input).pin.blocked === null;
+}
+
+/** A policy that only reloads has not asked for restarts, so harm blocks its leave. */
+function withLeavingHarm(
+  policy: ReloadPolicy,
+  { owner }: Pod,
+  input: PodInput,
+  harmOf: (workload: Workload) => Harm | null,
+): PodInput {
+  const workload = owner === null ? undefined : input.workloadOf(owner.key);
+  if (workload === undefined || mayReplacePods(policy)) return input;
+  return { ...input, harm: input.harm ?? harmOf(workload) };
 }
 
 /**

@@ -14,7 +14,7 @@ import type {
   Revision,
   TargetPod,
 } from '../../../lib/model/situation.ts';
-import type { SourceRecord } from '../../../lib/model/source-table.ts';
+import { type SourceRecord } from '../../../lib/model/source-table.ts';
 import {
   findSource,
   type RevisionContent,
@@ -127,15 +127,11 @@ function hasAllPins(pod: Pod, input: PodInput): boolean {
   return (pod.slot !== undefined && !lacksSecretPin(pod, input)) || readsNoSource(pod, input);
 }
 
-/**
- * An app's last output may quote its Secrets, so it is left out for a pod with Secrets. With the
- * cause `outside`, the text is not from the app.
- */
 function convertTrouble(pod: Pod): Pin['trouble'] {
-  if (pod.trouble === undefined) return null;
-  const { cause, message, words, isUnschedulable = false } = pod.trouble;
-  const mayQuote = words !== null && (cause === 'outside' || !hasSecret(pod));
-  return { cause, message: mayQuote ? `${message}: ${words}` : message, isUnschedulable };
+  const { trouble } = pod;
+  if (trouble === undefined) return null;
+  const { cause, isUnschedulable = false } = trouble;
+  return { cause, message: sayTrouble(trouble, pod), isUnschedulable };
 }
 
 function findFittingRevisions(
@@ -165,10 +161,7 @@ function withAllKeysRead(pod: Pod): Pod {
   return reader;
 }
 
-export function findWorkload(
-  { owner }: Pod,
-  { workloadOf }: Pick<PodInput, 'workloadOf'>,
-): Workload | undefined {
+function findWorkload({ owner }: Pod, { workloadOf }: PodInput): Workload | undefined {
   return owner === null ? undefined : workloadOf(owner.key);
 }
 
@@ -298,23 +291,25 @@ export function removedPods(
   runningOf: (pod: Pod) => Revision | undefined,
   input: PodInput,
 ): readonly RemovedPod[] {
-  return selected.flatMap((pod): RemovedPod | [] => {
+  return selected.flatMap((pod): readonly RemovedPod[] => {
     const { uid, name, bornAt, slot } = pod;
     const state = removalState(pod);
     if (state === null) return [];
     const running = runningOf(pod);
     const on = running === undefined ? revisionsAtCreation(pod, input) : [running];
     const unreplaced = input.unreplaced.get(uid);
-    return {
-      uid,
-      name,
-      bornAt,
-      template: templateOfPod(pod),
-      state,
-      on,
-      ...(unreplaced !== undefined && { unreplaced }),
-      ...(slot === undefined && !pod.managed && { isUnpinned: true as const }),
-    };
+    return [
+      {
+        uid,
+        name,
+        bornAt,
+        template: templateOfPod(pod),
+        state,
+        on,
+        ...(unreplaced !== undefined && { unreplaced }),
+        ...(slot === undefined && !pod.managed && { isUnpinned: true as const }),
+      },
+    ];
   });
 }
 
@@ -349,6 +344,16 @@ export function systemPod(pod: Pod, input: PodInput): TargetPod {
 function readsNoSource({ refersTo = [] }: Pod, { contents }: PodInput): boolean {
   const { isLive } = indexReferences(refersTo);
   return contents.length > 0 && !contents.some(({ sources }) => sources.some(isLive));
+}
+
+/**
+ * An app's last output may quote its Secrets, so it is left out for a pod with Secrets. With the
+ * cause `outside`, the text is not from the app.
+ */
+function sayTrouble({ cause, message, words }: NonNullable<Pod['trouble']>, pod: Pod): string {
+  return words === null || (cause !== 'outside' && hasSecret(pod))
+    ? message
+    : `${message}: ${words}`;
 }
 
 /**
@@ -425,14 +430,17 @@ function keepsItsSidecar(pod: Pod, workload: Workload, input: PodInput): boolean
   return input.contents.some(({ sources }) => sources.some(hasStable));
 }
 
+function isInTrouble({ readySince, trouble, lostAt }: Pod): boolean {
+  return readySince === undefined && trouble !== undefined && lostAt === undefined;
+}
+
 /** Why the operator must not replace the pod, or null if it may. */
 function whyBlocked(pod: Pod, workload: Workload, on: Pin['on'], input: PodInput): string | null {
   const { harm, newestTemplateOf, canaryTemplates, candidate, stable } = input;
   if (keepsItsSidecar(pod, workload, input)) return saySidecarInTemplate(workload);
   if (harm == null) return sayPendingRelease(pod, workload, newestTemplateOf);
   const hasNewTemplate = templateOfPod(pod) !== newestTemplateOf(workload.owner.key);
-  const isCrashing =
-    pod.readySince === undefined && pod.trouble !== undefined && pod.lostAt === undefined;
+  const isCrashing = isInTrouble(pod);
   const lacksRevision = pod.slot !== undefined && on?.includes(candidate ?? stable ?? '') === false;
   const hasOutdatedPin = lacksRevision || input.lackingLiveEdit?.has(pod.uid) === true;
   // After the restart, a pod may only go back from failed content. A later edit asks for nothing.

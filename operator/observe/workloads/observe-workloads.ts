@@ -100,6 +100,7 @@ export async function observeWorkloads(
   const selection = { workloads, pods: present.pods, templates };
   const written = await deliveriesWithoutHandle(policy, selection, context);
   const deliveries = generated ?? written.deliveries;
+  const isChanging = owners.some(({ name }) => workloadOf(name)?.isChanging === true);
   const specs = digestSpecs(owners);
   // A policy that now replaces pods may still have pods with the sidecar of an earlier delivery.
   // See `asUnpinnedPods`.
@@ -112,7 +113,7 @@ export async function observeWorkloads(
     workloadOf,
     templates,
     owners: deliveries?.canRunTwice ? owners.map((it) => ({ ...it, canRunTwice: true })) : owners,
-    isChanging: workloads.some((it) => it.isChanging),
+    isChanging,
     deliveries,
     succession: observeSuccession(policy, { pods: present.pods, templates, specs }, findWorkload),
   };
@@ -215,14 +216,27 @@ export function observeOwners(
       .filter(({ isDetached }) => isDetached)
       .toSorted((a, b) => a.bornAt - b.bornAt);
     const workload = workloadOf(name);
-    const { wanted = 0, firstOrdinal = 0 } = workload ?? {};
+    const {
+      wanted = 0,
+      surge = 0,
+      unavailable = 0,
+      firstOrdinal = 0,
+      stuck = null,
+      keepsPods,
+      ownPace,
+      surgesOnNodes,
+      isPaused,
+      createdAt,
+      isOrdered,
+      currentRevision,
+    } = workload ?? {};
     // A workload that leaves old pods running does not roll its templates out.
-    const rollsOutTemplates = workload !== undefined && !workload.keepsPods;
+    const rollsOutTemplates = workload !== undefined && !keepsPods;
     const ownTemplates = rollsOutTemplates ? (templatesByOwner.get(name) ?? []) : [];
     const templates = ownTemplates.toSorted((a, b) => b.number - a.number);
     const [newest] = templates;
     const isUnbounded = newest !== undefined && !isBounded(newest);
-    const pace = workload?.ownPace ?? judgeNewPods(active, newest, isLeftOut);
+    const pace = ownPace ?? judgeNewPods(active, newest, isLeftOut);
     // These pods are about to go, so they cannot stand in for a missing one.
     const isLeaving = (pod: Pod) =>
       pod.isDetached ||
@@ -237,23 +251,22 @@ export function observeOwners(
         hasPods: withPods.has(template.name),
       })),
       ownPace: isUnbounded ? 'Unbounded' : pace,
-      surgesOnNodes: workload?.surgesOnNodes,
+      surgesOnNodes,
       wanted,
-      surge: workload?.surge ?? 0,
-      unavailable: workload?.unavailable ?? 0,
+      surge,
+      unavailable,
       firstOrdinal,
-      isPaused: workload?.isPaused,
-      isOrdered: workload?.isOrdered,
-      ...describeOldTemplate(workload?.currentRevision, newest, active),
+      isPaused,
+      isOrdered,
+      ...describeOldTemplate(currentRevision, newest, active),
       ...(workload === undefined && { isUnseen: true }),
       ...(workload?.generation !== undefined && { generation: workload.generation }),
-      ...(workload?.createdAt !== undefined && { createdAt: workload.createdAt }),
-      ...(workload?.canRunTwice && { canRunTwice: true }),
-      ...(workload?.restartsOnStable && { restartsOnStable: workload.restartsOnStable }),
+      ...(createdAt !== undefined && { createdAt }),
+      ...readAnnotations(workload),
       missing: Math.max(0, wanted - staying.length),
       detached: detached.map(({ uid }) => uid),
       detachedReady: detached.filter(({ readySince }) => readySince !== undefined).length,
-      stuck: workload?.stuck ?? whyBlockedByTermination(owner, pods, now),
+      stuck: stuck ?? whyBlockedByTermination(owner, pods, now),
       ...describeArgoRollout(workload, templates, staying),
       ...describeLosses(workload, pods),
     };
@@ -356,4 +369,12 @@ export function isChangingTemplate({ templates: [newest, ...older] }: Owner): bo
   if (newest === undefined) return false;
   const isBoundByRollout = (newest.bound?.role ?? 'rest') !== 'rest';
   return isBoundByRollout || older.some(({ hasPods }) => hasPods);
+}
+
+/** What people have allowed by annotations of the workload. */
+function readAnnotations(
+  workload: Workload | undefined,
+): Pick<Owner, 'canRunTwice' | 'restartsOnStable'> {
+  const { canRunTwice, restartsOnStable } = workload ?? {};
+  return { ...(canRunTwice && { canRunTwice }), ...(restartsOnStable && { restartsOnStable }) };
 }

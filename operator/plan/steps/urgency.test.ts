@@ -7,7 +7,7 @@ const marks = (count: number) => Array.from({ length: count }, (_, i) => `mark-$
 
 /** `edit` says whether the edit was urgent. `others` are the marks of the unedited sources. */
 async function anApp() {
-  const fake = await aCluster(3);
+  const fake = aCluster(3);
   await fake.runs(3);
   let edits = 0;
   const edit = async (urgentMarks: readonly string[], others: readonly string[] = []) => {
