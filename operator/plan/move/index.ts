@@ -27,4 +27,5 @@ export { findOnRefusedContent } from './replace-unpinned.ts';
 export { scalingTimes, sizeSets } from './scale.ts';
 export { podsThatSkipStable } from './skip-stable.ts';
 export { findObstacles, whyReplacementsWait } from './stuck.ts';
+export { hasNoRoom } from './surplus.ts';
 export { replaceTrialPod } from './trial-pod.ts';

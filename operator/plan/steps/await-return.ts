@@ -6,17 +6,26 @@
 import { asText, joinReasons, phaseOf } from '../../../lib/model/reasons.ts';
 import type { Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
 import { earliest, listMessages } from '../../../lib/model/words.ts';
-import { findRollbackBlockers, returnsAtOnce, whyReplacementsWait } from '../move/index.ts';
 import {
+  findRollbackBlockers,
+  hasNoRoom,
+  returnsAtOnce,
+  whyReplacementsWait,
+} from '../move/index.ts';
+import {
+  byOwner,
   countedRevision,
   findAwaitedSuccessors,
   hasRefused,
   isExhausted,
   isFailing,
   isSentBack,
+  isServing,
+  maxUnavailablePods,
   reportsDeadline,
   runsStable,
   sayStartingApps,
+  servingDetached,
   startedPods,
   unreportedPods,
 } from '../pods/index.ts';
@@ -158,7 +167,7 @@ function sayWaiting(
   const { state, source } = view;
   const stuck =
     whyReplacementsWait(view, {
-      outside: sayFailingSuccessors(view, awaited),
+      outside: [...sayFailingSuccessors(view, awaited), ...sayWithoutRoom(view, stable, awaited)],
       next: awaited,
     }) ?? sayStartingApps(view, awaited);
   const next = pendingEdit(view);
@@ -217,4 +226,20 @@ function sayRefusedInlineConfig(view: View): readonly string[] {
   return view.pods
     .filter(({ template = '' }) => refused.includes(template))
     .map(({ name }) => `${name} keeps the refused env, command or args`);
+}
+
+/** `maxUnavailable` holds in a rollback, too. Only a person may trade the pod for its successor. */
+function sayWithoutRoom(
+  view: View,
+  stable: Revision,
+  awaited: readonly TargetPod[],
+): readonly string[] {
+  const podsOf = byOwner(view.pods);
+  const crowded = view.owners.filter((owner) => hasNoRoom(owner, podsOf(owner)));
+  return crowded.flatMap((owner) => {
+    const detached = servingDetached(view, owner).filter(({ on }) => !on.includes(stable));
+    const [pod] = [...detached, ...byOwner(awaited)(owner).filter(isServing)];
+    if (pod === undefined || maxUnavailablePods(view, owner) > 0) return [];
+    return `${pod.name} still serves the change, because no pod may stop: delete it if the other pods can take its load`;
+  });
 }

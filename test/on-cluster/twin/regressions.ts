@@ -45,6 +45,11 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
   // If no pod may stop either, the edit waits, and the Deployment has all its pods again.
   'edit-without-room': { story: 'replicas=2 quota=2 : edit' },
   'only-pod-without-room': { story: 'replicas=1 strategy=both1 quota=1 : edit', copies: 3 },
+  // A canary takes the place of a deleted pod, and is refused. It may not stop, so it is named.
+  'refused-in-full-quota': {
+    story: 'replicas=2 strategy=surgeAll quota=2 : bad-release 1 delete=oldest rest 90 revert',
+    copies: 2,
+  },
   // A revert leaves no detached pod, also if the quota has refused its successor.
   'revert-in-full-quota': { story: 'replicas=2 quota=2 : edit 10 revert' },
   'release-in-full-quota': { story: 'replicas=1 quota=1 : edit 10 release+image' },

@@ -425,3 +425,15 @@ test('a pod that was pinned just before an edit is excused only if it must not b
   assert.equal(brokenAtEnd(sample('strategy=surge0', [])), 'wedge');
   assert.equal(brokenAtEnd(sample('strategy=surge1', ['v0/v0'])), 'wedge');
 });
+
+test('a bad pod may stay in a full quota only if no pod may stop, and the status names it', () => {
+  const brokenWith = (shape: string, message: string) => {
+    const policy = { ...HEALTHY, isReady: false, message };
+    return brokenAfter(61, aSample(`${shape} : bad-edit`, 'v0/v0 v0/bad1 |', { policy }));
+  };
+  const named = 'v0/bad1 still serves the change';
+  assert.equal(brokenWith('replicas=2 quota=2', named), '');
+  assert.equal(brokenWith('replicas=2 quota=2', 'exceeded quota'), 'rollback');
+  assert.equal(brokenWith('replicas=2 quota=3', named), 'rollback');
+  assert.equal(brokenWith('replicas=2 quota=2 strategy=both1', named), 'rollback');
+});

@@ -109,7 +109,8 @@ export const RULES: readonly Rule[] = [
     message: 'a pod keeps serving bad config',
     toleranceSeconds: 60,
     applies: hasBadConfig,
-    isExcused: (sample) => sample.limit !== null || cannotAct(sample) || sample.isBadConfigKept,
+    isExcused: (sample) =>
+      sample.limit !== null || cannotAct(sample) || sample.isBadConfigKept || awaitsRoom(sample),
     floor: 30,
     isBroken: ({ ours }) => countBad(readyPods(ours)) > 0,
   },
@@ -391,6 +392,15 @@ function mayBeBlocked(sample: Sample): boolean {
 
 function cannotAct({ refusal, isOperatorAway, isWebhookAway }: Sample): boolean {
   return refusal !== null || isOperatorAway || isWebhookAway;
+}
+
+/** The rule `capacity` forbids taking the bad pod away. So the status has to name it. */
+function awaitsRoom({ git, ours }: Sample): boolean {
+  const isFull =
+    git.quota > 0 && ours.pods.length >= git.quota && ours.pods.length <= ours.replicas;
+  const isNamed = ({ name, value }: PodView) =>
+    isBad(value) && ours.policy?.message.includes(`${name} still serves`);
+  return isFull && maxUnavailable(git) === 0 && ours.pods.some(isNamed);
 }
 
 function hasVerdictOnAuto({ git, waitExitCode }: Sample): boolean {
