@@ -1,9 +1,9 @@
 /**
  * Runs the benchmarks, and prints each result beside the promised value.
  *
- *     node hack/bench/main.ts [plan] [errors] [sidecar] [fleet] [writes] [scale] [tenants] [link]
- *       [dashboard] [rollout] [start] [releases] [upgrade] [failover] [webhook] [external] [shared]
- *       [peers] [pace] [auto] [plugin] [idle]
+ *     node hack/bench/main.ts [plan] [errors] [verify-log] [sidecar] [fleet] [writes] [scale]
+ *       [tenants] [link] [dashboard] [rollout] [start] [releases] [upgrade] [failover] [webhook]
+ *       [external] [shared] [peers] [pace] [auto] [plugin] [idle] [install]
  *
  * `plugin` takes POLICIES=500, and COMMANDS='^status|page', a pattern for its rows.
  * Variables: ROUNDS=1, SIZES='10 100' (`writes`), WORKLOADS='500 5000' NAMESPACES=500 (`scale`; 0
@@ -12,9 +12,9 @@
  * FLEET_BAKE=8 (`fleet`, which starts its control planes from KUBE_BIN), and
  * NODE_FLAGS='--max-semi-space-size=2' for the operator. `writes`, `scale`, `tenants`, `link`,
  * `dashboard` and `plugin` need their own control plane. `rollout`, `start`, `releases`, `upgrade`,
- * `failover`, `webhook`, `external`, `shared`, `peers`, `pace`, `auto` and `idle` need a cluster.
- * hack/bench/run.sh starts both. The exit code is 1 if a benchmark throws, or a count exceeds
- * its promised limit. Times never change the exit code. dist/bench/measurements.md has the last
+ * `failover`, `webhook`, `external`, `shared`, `peers`, `pace`, `auto`, `idle` and `install` need
+ * a cluster. hack/bench/run.sh starts both. The exit code is 1 if a benchmark throws, or a count
+ * exceeds its limit. Times never change the exit code. dist/bench/measurements.md has the last
  * result of each benchmark, as the table of docs/operations/measurements.md.
  */
 
@@ -29,6 +29,7 @@ import { failoverBench } from './failover.ts';
 import { type BenchCluster, type Findings, renderRows, renderTable } from './findings.ts';
 import { fleetBench } from './fleet.ts';
 import { idleBench } from './idle.ts';
+import { installBench } from './install.ts';
 import { linkBench } from './link.ts';
 import { paceBench } from './pace.ts';
 import { peersBench } from './peers.ts';
@@ -42,6 +43,7 @@ import { sharedBench } from './shared.ts';
 import { startBench } from './start.ts';
 import { tenantsBench } from './tenants.ts';
 import { upgradeBench } from './upgrade.ts';
+import { verifyLogBench } from './verify-log.ts';
 import { webhookBench } from './webhook.ts';
 import { writesBench } from './writes.ts';
 
@@ -51,6 +53,7 @@ const TABLE_HEAD = '| benchmark | what | measured | target |\n|---|---|---|---|\
 const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   plan: planBench,
   errors: errorsBench,
+  'verify-log': verifyLogBench,
   sidecar: podBench,
   fleet: fleetBench,
   writes: () => runOnCluster(writesBench),
@@ -70,6 +73,7 @@ const BENCHES: Readonly<Record<string, () => Findings | Promise<Findings>>> = {
   shared: () => runOnCluster(sharedBench),
   peers: () => runOnCluster(peersBench),
   pace: () => runOnCluster(paceBench),
+  install: () => runOnCluster(installBench),
   auto: () => runOnCluster(autoBench),
 };
 

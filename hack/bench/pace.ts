@@ -32,11 +32,18 @@ const BAD = { version: 3, failingPaths: ['/'] };
 
 type Contender = AppOptions & { readonly name: string; readonly handle?: object };
 
+const SIGNAL = { signal: { process: 'web' } };
 const PLAIN: Contender = { name: 'plain', rereads: true, annotations: {} };
 const RESTART: Contender = { name: 'restart', rereads: false, annotations: {} };
 const RELOADING: readonly Contender[] = [
   { name: 'watch', rereads: true, annotations: { 'fleetreload.dev/delivery': 'Watch' } },
-  { name: 'signal', rereads: false, annotations: {}, handle: { signal: { process: 'web' } } },
+  { name: 'signal', rereads: false, annotations: {}, handle: SIGNAL },
+  {
+    name: 'log',
+    rereads: false,
+    annotations: {},
+    handle: { ...SIGNAL, verify: { log: 'settings reloaded' } },
+  },
 ];
 const CONTENDERS = [PLAIN, RESTART, ...RELOADING];
 

@@ -24,7 +24,10 @@ const read = () => JSON.parse(fs.readFileSync('/config/app.json', 'utf8'));
 const rereads = process.argv[1] === 'reread';
 let loaded = read();
 process.title = 'web';
-process.on('SIGHUP', () => (loaded = read()));
+process.on('SIGHUP', () => {
+  loaded = read();
+  console.log('settings reloaded');
+});
 http.createServer(({ method, url }, response) => {
   const { version, failingPaths } = rereads ? read() : loaded;
   const status = failingPaths.includes(url) ? 500 : 200;

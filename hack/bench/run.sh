@@ -9,9 +9,9 @@ picked() {
   local name
   for name; do [[ " ${ONLY:-$name} " != *" $name "* ]] || printf '%s ' "$name"; done
 }
-read -ra in_process <<<"$(picked plan errors sidecar fleet)"
+read -ra in_process <<<"$(picked plan errors verify-log sidecar fleet)"
 read -ra on_control_plane <<<"$(picked link writes scale tenants dashboard plugin)"
-read -ra on_cluster <<<"$(picked idle rollout start releases upgrade failover webhook external shared peers pace auto)"
+read -ra on_cluster <<<"$(picked idle rollout start releases upgrade failover webhook external shared peers pace install auto)"
 for name in ${ONLY:-}; do
   [[ " ${in_process[*]} ${on_control_plane[*]} ${on_cluster[*]} " != *" $name "* ]] || continue
   echo "There is no benchmark $name. docs/operations/measurements.md lists them." >&2

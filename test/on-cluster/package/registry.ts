@@ -11,7 +11,6 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { TestContext } from 'node:test';
 import { promisify } from 'node:util';
 import { SignJWT } from 'jose';
 import { layOut, writeFiles } from '../../../cli/install/archive.ts';
@@ -41,7 +40,7 @@ export async function findTools(): Promise<string> {
 
 /** With `token`, the registry takes no password. Clients trade it for a token, as at Docker Hub. */
 export async function startRegistry(
-  t: TestContext,
+  t: { after(cleanup: () => void): void },
   tools: string,
   login: 'password' | 'token',
 ): Promise<Registry> {
