@@ -45,7 +45,7 @@ for (const { page, line, text } of manifests)
 test('examples are found: a class, a policy in a heredoc, and a ReloadRequest', () => {
   const found = (page: string, kind: RegExp) =>
     manifests.some((it) => it.page === page && kind.test(it.text));
-  assert.ok(found('docs/guides/protect.md', /^kind: ReloadClass$/m));
+  assert.ok(found('docs/guides/classes.md', /^kind: ReloadClass$/m));
   assert.ok(found('docs/guides/reloadpolicy.md', /^kind: ReloadPolicy$/m));
   assert.ok(found('docs/guides/rollouts.md', /^kind: ReloadRequest$/m));
 });

@@ -117,7 +117,7 @@ messages:
 defaultClass:
   # Creates the ReloadClass named default, which generated policies use unless an annotation selects another class. It is kept after an uninstall.
   create: true
-  # The spec of the default class, such as {mode: Observe}. An upgrade writes only the fields that you change here, so other edits of the class stay. See docs/guides/protect.md.
+  # The spec of the default class, such as {mode: Observe}. An upgrade writes only the fields that you change here, so other edits of the class stay. See docs/guides/classes.md.
   spec: { releaseBudget: 4m30s }
 
 crds:

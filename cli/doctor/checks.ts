@@ -209,7 +209,7 @@ export function findOtherRestarts(
   });
   return restarted.length === 0
     ? null
-    : `${restarted.join('; ')}: remove its annotations there, as docs/guides/protect.md says`;
+    : `${restarted.join('; ')}: remove its annotations there, as docs/guides/migrate.md says`;
 }
 
 /**

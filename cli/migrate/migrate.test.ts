@@ -156,8 +156,8 @@ test('migrate reports that no other tool is configured', () => {
   assert.deepEqual([migrated(aWorkload('')).exitCode, migrated(aWorkload('')).stdout], [1, '']);
 });
 
-test('docs/guides/protect.md has a section for each tool', () => {
-  const page = readFileSync('docs/guides/protect.md', 'utf8');
+test('docs/guides/migrate.md has a section for each tool', () => {
+  const page = readFileSync('docs/guides/migrate.md', 'utf8');
   for (const tool of ['Stakater Reloader', 'wave', 'Spring Cloud Kubernetes Configuration Watcher'])
-    assert.match(page, new RegExp(`^### ${tool}$`, 'm'));
+    assert.match(page, new RegExp(`^## ${tool}$`, 'm'));
 });

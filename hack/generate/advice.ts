@@ -121,7 +121,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   RightMissing:
     'The namespace lacks [the label](../guides/protect.md#the-label), or is in the Helm value `excludedNamespaces`. Alternatively, the operator is not allowed to read [Secrets](../operations/install.md#secrets) here, or the [Nodes](../operations/install.md#some-namespaces-only) for `waves[].spread`. Grant the permission, or change the policy.',
   ClassUnusable:
-    "The policy's class is missing or wrong, or the policy differs from [a binding class](../guides/protect.md#make-a-class-binding). No edit rolls out. See `kubectl get reloadclasses`.",
+    "The policy's class is missing or wrong, or the policy differs from [a binding class](../guides/classes.md#make-a-class-binding). No edit rolls out. See `kubectl get reloadclasses`.",
   PolicyTooLarge:
     'The spec or its selector exceeds [a limit](../operations/limits.md#size-limits). Shorten it. Until then, edits wait, and new pods get the stable config. If the spec is too large even without `gates` and `preflight`, new pods read the sources directly, and the message says so.',
   SecretsUnreadable:
@@ -237,7 +237,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
     'Check the app yourself, because no gate has judged this release. `kubectl reload pin` protects its pods again.',
   AdoptedAgain: 'The policy was restored or created again, and found its stable revision.',
   Observing:
-    'Nothing is stopped or rolled back. See [observing](../guides/protect.md#observe-only).',
+    'Nothing is stopped or rolled back. See [observing](../guides/classes.md#observe-only).',
   Left: 'Run `kubectl delete rp POLICY`.',
 };
 
@@ -287,7 +287,7 @@ export const ADVICE_ON_PODS: Readonly<
   CommandOutdated:
     'The command is a part of the pod, so only a new pod gets a changed one. Until then, edits and rollbacks use the `handle.exec` that each pod has. A pod without one refuses them. A pod without the present `handle.check` refuses edits, and one without the command of `gates.exec` pauses their rollout. Run `kubectl reload pin`.',
   HandleUnusable:
-    'The sidecar cannot find or signal the process, the process ignores the signal or has no handler for it, nothing listens on the port, the pod has not mounted a [login](../guides/logins.md), or the container lacks the program of `handle.exec` or `handle.check`. Correct `spec.handle`, or the app. For a new login, run `kubectl rollout restart`. For a generated policy, choose another [delivery](../guides/protect.md#how-the-delivery-is-chosen). The reason clears by itself.',
+    'The sidecar cannot find or signal the process, the process ignores the signal or has no handler for it, nothing listens on the port, the pod has not mounted a [login](../guides/logins.md), or the container lacks the program of `handle.exec` or `handle.check`. Correct `spec.handle`, or the app. For a new login, run `kubectl rollout restart`. For a generated policy, choose another [delivery](deliveries.md#how-the-delivery-is-chosen). The reason clears by itself.',
   NoPods: 'The selector matches no pod. Correct `spec.targets`, unless the app is scaled to zero.',
   NoReadinessProbe:
     'These pods are Ready as long as they run, so only a crash, a refusal or a gate stops a bad edit. Add a `readinessProbe` to the app. Rollouts, `kubectl reload wait` and `kubectl reload pin` work without one.',

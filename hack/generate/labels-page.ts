@@ -14,7 +14,7 @@ const SET_BY_USERS: Entries = {
   ],
   'can-run-twice': [
     'annotation of a Deployment',
-    'With `true`, the old pod of [a single replica](../guides/pipelines.md#one-replica) serves until the change has passed.',
+    'With `true`, the old pod of [a single replica](release-cases.md#one-replica) serves until the change has passed.',
   ],
   change: [
     'annotation of a source',
@@ -126,7 +126,7 @@ const INTERNAL: Entries = {
   ],
   'workload-uid': [
     'annotation of a generated policy',
-    'Takes the place of its owner reference while [Argo CD counts it](../guides/pipelines.md#set-up-argo-cd).',
+    'Takes the place of its owner reference while [Argo CD counts it](../guides/gitops.md#set-up-argo-cd).',
   ],
   probe: ['label of a Lease in a dry run', 'Tests whether the API server reaches the webhook.'],
   record: [

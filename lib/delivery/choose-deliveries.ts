@@ -228,7 +228,7 @@ function avoidObstacle(choice: Choice, use: SourceUse, facts: Facts): Choice {
   return { delivery: choice.reason === 'Auto' ? 'Restart' : 'Live', reason: obstacle };
 }
 
-/** Implements the table in docs/guides/protect.md. The first matching row wins. */
+/** Implements the table in docs/reference/deliveries.md. The first matching row wins. */
 function chooseFromTable(use: SourceUse, facts: Facts): Choice {
   const { shape, asked, programs, reloaded, harm } = facts;
 

@@ -63,7 +63,7 @@ export function checkDetachedPods(fake: FakeCluster, promise: AssertPromise): ()
       ({ readySince = 0 }) => minReadyMs === 0 || readySince + minReadyMs <= fake.now,
     );
     servedBefore = new Set(available.map(({ uid }) => uid));
-    // The canaries of a release have a surge of their own: see docs/guides/pipelines.md.
+    // The canaries of a release have a surge of their own: see docs/reference/release-cases.md.
     const inSets = Math.max(wanted, inSetsBefore);
     inSetsBefore = fake.templates.reduce((sum, { size = 0 }) => sum + size, 0);
     if (successors > 0)

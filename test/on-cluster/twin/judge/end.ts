@@ -136,7 +136,7 @@ function isPinnedToOld(pod: PodView, sample: Sample): boolean {
 }
 
 /**
- * A limit in docs/guides/protect.md: a pod that must not be replaced keeps the config of its
+ * A limit in docs/reference/deliveries.md: a pod that must not be replaced keeps the config of its
  * creation.
  */
 function wasPinnedEarly({ uid }: PodView, { git, podsPinnedEarly }: Sample): boolean {

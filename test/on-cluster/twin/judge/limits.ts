@@ -1,5 +1,6 @@
 /**
- * The documented limits of the promise "bad config reaches one pod": see docs/guides/pipelines.md.
+ * The documented limits of the promise "bad config reaches one pod":
+ * see docs/reference/release-cases.md.
  * A limit switches the promise off until the workload has recovered, which facts.ts decides.
  */
 
