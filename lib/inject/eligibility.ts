@@ -185,12 +185,10 @@ function checkInitOnlyReaders({ pod, sources, found }: InjectionInput): string |
   if (found.kind === 'injected') return null;
   const names = new Set(volumesWithSources(pod, sources).map(({ name }) => name));
   // A reader mounts a source, or takes a variable from one.
-  const readers = allContainers(pod).filter(
-    (container) => mountsAny(container, names) || checkVariables(container, sources) !== null,
-  );
-  const apps = new Set(appsOf(pod));
-  const [first] = readers;
-  if (first === undefined || readers.some((container) => apps.has(container))) return null;
+  const isReader = (container: Container) =>
+    mountsAny(container, names) || checkVariables(container, sources) !== null;
+  const first = allContainers(pod).find(isReader);
+  if (first === undefined || appsOf(pod).some(isReader)) return null;
   return `only init container ${first.name} reads the sources of the policy, and it ends before the app starts, so a reload cannot deliver an edit: let the policy restart the pods (handle.restart)`;
 }
 

@@ -156,15 +156,18 @@ function createSoleReaderCheck(
   owner: number | undefined,
 ): (volume: string) => boolean {
   if (owner === undefined || owner === 0) return () => false;
-  const added = findAddedContainers(pod);
+  const users = allContainers(pod).map(
+    ({ securityContext }) => securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser,
+  );
+  // The search walks all variables, and only matters for a container without a user.
+  const added = users.includes(undefined) ? findAddedContainers(pod) : new Set();
   // The sidecar runs as the user of the pod's only container, also where the image alone says which
   // user that is.
   const hasOneContainer =
     allContainers(pod).filter((it) => !isSidecarContainer(it) && !added.has(it.name)).length === 1;
-  const otherUsersContainers = allContainers(pod).filter(({ securityContext }) => {
-    const user = securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser;
-    return user === undefined ? !hasOneContainer : user !== owner;
-  });
+  const otherUsersContainers = allContainers(pod).filter((_, i) =>
+    users[i] === undefined ? !hasOneContainer : users[i] !== owner,
+  );
   const readByOthers = listMountedVolumes(otherUsersContainers);
   return (volume) => !readByOthers.has(volume);
 }

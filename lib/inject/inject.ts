@@ -280,7 +280,7 @@ function withSidecar(input: InjectionInput, user: User): PodManifest {
   const restorers = initContainers.filter(({ name }) => name === VELERO_RESTORER);
   const others = initContainers.filter(({ name }) => name !== VELERO_RESTORER);
   const written = input.writes === null ? filledNames : new Set([...filledNames, input.writes]);
-  const position = findPosition(others, written, findAddedContainers(pod));
+  const position = findPosition(others, written, pod);
   const ownEmptyDirs = newVolumes.filter((it) => it.emptyDir).map(({ name }) => name);
   return {
     ...excludeFromBackup(pod, [...filledNames, ...ownEmptyDirs]),
@@ -315,10 +315,12 @@ function excludeFromBackup(pod: PodManifest, volumes: readonly string[]): PodMan
 function findPosition(
   initContainers: readonly Container[],
   written: ReadonlySet<string>,
-  added: ReadonlySet<string>,
+  pod: PodManifest,
 ): number {
   const firstReader = initContainers.findIndex((it) => mountsAny(it, written));
   const earlier = firstReader === -1 ? initContainers : initContainers.slice(0, firstReader);
+  if (earlier.every(({ restartPolicy }) => restartPolicy !== 'Always')) return 0;
+  const added = findAddedContainers(pod);
   // An added container may redirect the traffic. The app's own sidecars are then not its proxy.
   const hasAddition = earlier.some(({ name }) => added.has(name));
   const mayBeProxy = (it: Container) =>

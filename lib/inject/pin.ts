@@ -66,8 +66,9 @@ export type PinOptions = {
 export function pinPod(pod: PodManifest, options: PinOptions): PodManifest | null {
   const { revision, sources, revoked = [], liveSecrets = [], slot, sidecar } = options;
   const { names: aliasesBySource = {} } = options;
-  const refersTo = new Set(referencesIn(pod.spec));
-  const optional = new Set(optionalIn(pod.spec));
+  // Each of these lists costs a walk through all variables, and most pods need neither.
+  const refersTo = new Set(sidecar ? referencesIn(pod.spec) : []);
+  const optional = new Set(sources.some((it) => it.digest == null) ? optionalIn(pod.spec) : []);
   /** The names by which the pod refers to a source before it is pinned. */
   const namesOf = (source: SourceRef): readonly string[] => {
     const aliases = aliasesBySource[`${source.kind}/${source.name}`] ?? [];
@@ -163,7 +164,9 @@ export function withRenamedSources(
   const renameInEnv = (variable: EnvVar): EnvVar => {
     if (!variable.valueFrom) return variable;
     const withConfigMap = renameIn(variable.valueFrom, 'configMapKeyRef', 'ConfigMap');
-    return { ...variable, valueFrom: renameIn(withConfigMap, 'secretKeyRef', 'Secret') };
+    const valueFrom = renameIn(withConfigMap, 'secretKeyRef', 'Secret');
+    // The patch is found without walking the objects that both pods share.
+    return valueFrom === variable.valueFrom ? variable : { ...variable, valueFrom };
   };
   const renameInContainer = (before: Container): Container => ({
     ...before,
@@ -221,6 +224,7 @@ export function withoutHashes(pod: PodManifest, sources: readonly Pick<Source, '
  * those keys, so the pod must not read any others.
  */
 export function checkPinnable(manifest: PodManifest, sources: readonly Source[]): string | null {
+  if (!sources.some(({ keys }) => keys)) return null;
   const { pod } = withoutHashes(manifest, sources);
   // Only the first message is built, because each lists all keys of a source.
   for (const volume of pod.spec.volumes ?? []) {
