@@ -29,7 +29,7 @@ async function run(options: Options, signal: AbortSignal): Promise<void> {
 
   // 4. Take part in the leader election, until the signal comes. Only the leader acts.
   await awaitFirstLists(watches, synced);
-  await joinElection(replica, certificates, { lead, watches, link }).ended;
+  if (!signal.aborted) await joinElection(replica, certificates, { lead, watches, link }).ended;
 
   // 5. Shut down.
   certificates.ca.stop();

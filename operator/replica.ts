@@ -112,7 +112,10 @@ export function watchCluster(replica: Replica, { ca }: Certificates) {
   });
   const watches = createWatches({ kube, rights, namespace, listener: lead.listener, log, signal });
   metrics.watches(watches.stores);
-  const synced = watches.known();
+  // A shutdown ends the wait, and is no failure.
+  const synced = watches.known().catch((error: unknown) => {
+    if (!signal.aborted) throw error;
+  });
   // It is awaited only after the probes are served. Until then a rejection must not count as
   // unhandled.
   synced.catch(() => {});
@@ -184,7 +187,8 @@ export async function serveProbes(replica: Replica, watches: Watches) {
 }
 
 /**
- * Waits until the watches have their first lists. From now on, the heap follows the number of pods.
+ * Waits until the watches have their first lists, or for a shutdown. From now on, the heap follows
+ * the number of pods.
  */
 export async function awaitFirstLists(
   watches: Watches,
