@@ -76,6 +76,10 @@ type WebhookContext = {
  * here stops no rollout.
  */
 async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> {
+  // This comes before the first `await`, or an early signal would be missed.
+  const shutdownRequested = new Promise<null>((resolve) =>
+    signal.addEventListener('abort', () => resolve(null), { once: true }),
+  );
   const kube = await connect({
     version: VERSION,
     kubeconfig: options.kubeconfig ?? undefined,
@@ -103,9 +107,6 @@ async function run(options: WebhookOptions, signal: AbortSignal): Promise<void> 
 
   const { answer, boundSweeper } = createReviewer(context, watches, access);
 
-  const shutdownRequested = new Promise<null>((resolve) =>
-    signal.addEventListener('abort', () => resolve(null), { once: true }),
-  );
   const serving = await Promise.race([firstCertificate, shutdownRequested]);
   if (serving !== null) {
     const clientCa = options.clientCa === null ? null : await readFile(options.clientCa, 'utf8');

@@ -161,8 +161,8 @@ export function sizeOfJson(json: Uint8Array): number {
 const SHORT_STRING_BYTES = 64;
 
 /**
- * The position of the quote that closes the string. The webhook runs without a compiler, so it
- * would need minutes to walk through a tenant's long annotations.
+ * The position of the quote that closes the string. A tenant's annotations can be long, so this
+ * does not walk through them byte by byte.
  */
 function findStringEnd(json: Uint8Array, opening: number): number {
   let at = opening + 1;
