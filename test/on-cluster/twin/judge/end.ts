@@ -11,7 +11,7 @@ import { type Commit, isGood } from '../story/commits.ts';
 import { maxUnavailable, mustKeepItsPods } from '../story/shape.ts';
 import type { Sample } from './facts.ts';
 import { followsLogins } from './harms.ts';
-import type { Fault } from './rules.ts';
+import { awaitsRoom, type Fault } from './rules.ts';
 import { describeView, type PodView, readyPods, type View } from './view.ts';
 
 export function judgeEnd(sample: Sample): readonly Fault[] {
@@ -24,6 +24,7 @@ export function judgeEnd(sample: Sample): readonly Fault[] {
     if (!servesLikeTwin(sample)) add('wedge', `the twin has ${describeView(plain)}`);
     return faults;
   }
+  if (awaitsRoom(sample)) return faults;
   if (!followsLogins(ours, git)) {
     add(
       'login',
@@ -68,7 +69,7 @@ export function runsTemplate({ pods }: View, git: Commit): boolean {
 export function mustRunGit(sample: Sample): boolean {
   const { plain, git, hadGap } = sample;
   if (hadGap || isRefusedForGood(sample) || git.strategy === 'OnDelete') return false;
-  return !isStuck(plain, git);
+  return !isStuck(plain, git) && !awaitsRoom(sample);
 }
 
 export function isRefusedForGood({ refusal }: Sample): boolean {

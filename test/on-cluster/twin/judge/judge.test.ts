@@ -437,3 +437,13 @@ test('a bad pod may stay in a full quota only if no pod may stop, and the status
   assert.equal(brokenWith('replicas=2 quota=3', named), 'rollback');
   assert.equal(brokenWith('replicas=2 quota=2 strategy=both1', named), 'rollback');
 });
+
+test('such a pod also outlasts a revert', () => {
+  const brokenWith = (message: string) => {
+    const policy = { ...HEALTHY, isReady: false, message };
+    const story = 'replicas=2 quota=2 : bad-release revert';
+    return brokenAtEnd(aSample(story, 'v0/v0 v0/bad1 | v0/v0 v0/v0', { policy }));
+  };
+  assert.equal(brokenWith('v0/bad1 still serves the change'), '');
+  assert.equal(brokenWith('exceeded quota'), 'wedge');
+});

@@ -395,7 +395,7 @@ function cannotAct({ refusal, isOperatorAway, isWebhookAway }: Sample): boolean 
 }
 
 /** The rule `capacity` forbids taking the bad pod away. So the status has to name it. */
-function awaitsRoom({ git, ours }: Sample): boolean {
+export function awaitsRoom({ git, ours }: Sample): boolean {
   const isFull =
     git.quota > 0 && ours.pods.length >= git.quota && ours.pods.length <= ours.replicas;
   const isNamed = ({ name, value }: PodView) =>
