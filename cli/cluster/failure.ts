@@ -51,17 +51,21 @@ type ReadOptions = Pick<Evidence, 'isOnPage'> & {
 
 const KUBELET_LAG_MS = 10_000;
 
-/** Details that the user has no right to read are left out. */
+/**
+ * Details that the user has no right to read are left out. `knownPods`, the policy's pods, may save
+ * a list of all pods in the namespace.
+ */
 export async function readExplanation(
   cluster: Cluster,
   policy: ReloadPolicy,
   { isOnPage, hidesLog = false, isLogRequested }: ReadOptions = {},
+  knownPods?: readonly Pod[],
 ): Promise<ReadExplanation> {
   const { phase, conditions = [] } = policy.status ?? {};
   const plain = { ...explain(policy, { isOnPage }), log: null };
   // A failure from before `off` is out of date. The advice to revert could now undo its fix.
   if (phase === undefined || phase === 'Healthy' || hasReason(policy, 'SwitchedOff')) return plain;
-  const pods = (await listPods(cluster, policy).catch(nullIf('Forbidden'))) ?? [];
+  const pods = knownPods ?? (await listPods(cluster, policy).catch(nullIf('Forbidden'))) ?? [];
   const mountError = await findMountError(cluster, policy, pods).catch(nullIf('Forbidden'));
   const mountErrors = mountError === null ? [] : [oneLine(mountError)];
   const reason = conditions.find(({ type }) => type === 'Ready')?.reason;

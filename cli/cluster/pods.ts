@@ -64,7 +64,10 @@ export async function listPods(
 /**
  * The pods that the policy selects, sorted by name. Ended, terminating and Job pods are left out.
  */
-function selectPods(pods: readonly Pod[], { targets }: ReloadPolicy['spec']): readonly Pod[] {
+export function selectPods(
+  pods: readonly Pod[],
+  { targets }: ReloadPolicy['spec'],
+): readonly Pod[] {
   return pods
     .filter(
       (pod) => selects(targets, pod) && pod.phase !== 'ended' && !pod.terminating && !pod.isJob,

@@ -126,8 +126,10 @@ function createReadHandlers(kube: Kube, clusterWatch: Live): Site['getHandlers']
   };
   const pendingDiff: Read = async (cluster, policy) =>
     toDiff(await readPendingDiff(cluster, policy));
-  const explanation: Read = (cluster, policy, query) =>
-    readExplanation(cluster, policy, { isOnPage: true, isLogRequested: query.has('log') });
+  const explanation: Read = (cluster, policy, query) => {
+    const options = { isOnPage: true, isLogRequested: query.has('log') };
+    return readExplanation(cluster, policy, options, clusterWatch.findPods(policy));
+  };
   const pastLog: Read = (cluster, { metadata }, query) =>
     readPastLog(cluster, `${metadata.name}-${Number(query.get('rollout'))}`);
   return new Map([

@@ -24,7 +24,7 @@ import { Problem } from '../../lib/text/problem.ts';
 import { type Pod, type RawPod, stripPod } from '../../lib/workloads/pods.ts';
 import { withLeanMetadata } from '../cluster/cluster.ts';
 import { indexReloads, withEffectiveSpec } from '../cluster/objects.ts';
-import { indexPods, readSidecarReport, withReports } from '../cluster/pods.ts';
+import { indexPods, readSidecarReport, selectPods, withReports } from '../cluster/pods.ts';
 import type { PodReport } from '../cluster/sidecar-log.ts';
 import { type GroupView, groupChanges, viewGroups } from '../show/change-groups.ts';
 import { createGateLines } from './gate-lines.ts';
@@ -41,7 +41,7 @@ export type LiveView = Notices & {
 };
 
 export type Live = {
-  /** True after the first list of policies has arrived or failed. */
+  /** True once the first lists have arrived or failed, or the policies have waited for the rest. */
   readonly isKnown: () => boolean;
   /** Resolves when the first lists have all arrived. Null from then on. */
   readonly firstLists: () => Promise<unknown> | null;
@@ -49,6 +49,8 @@ export type Live = {
   readonly currentView: () => LiveView;
   readonly policies: () => readonly ReloadPolicy[];
   readonly findPolicy: (namespace: string, name: string) => ReloadPolicy | undefined;
+  /** Undefined unless the watch of pods works. */
+  readonly findPods: (policy: ReloadPolicy) => readonly Pod[] | undefined;
   /** Oldest first. */
   readonly reloads: (namespace: string) => readonly Reload[];
   /** Resolves at the next change. */
@@ -59,6 +61,8 @@ export type Live = {
 export const POLL_INTERVAL_MS = 1000;
 /** A user may have the right to get a Namespace, and not to watch it. So the notices are polled. */
 const NOTICE_INTERVAL_MS = 5000;
+/** A view without pods or Reloads costs as much as a whole one, so the policies wait for them. */
+const OTHER_LISTS_WAIT_MS = 400;
 /** A connection that dies without an error is noticed after this time. */
 const STALL_MS = 30_000;
 
@@ -83,17 +87,20 @@ export function watchCluster(
   const watch = <R extends KubeObject, T>(
     resource: typeof PODS,
     strip: (object: R, before?: T) => T,
-  ): Store<T> =>
-    reflect<R, T>({
+  ): Store<T> => {
+    const store: Store<T> = reflect<R, T>({
       kube,
       path: pathIn(resource, namespace),
       strip,
-      onChange,
+      // The first list counts as one change, at its end. Views of its parts would slow it down.
+      onChange: () => store.isSynced() && onChange(),
       onRefused: onChange,
       tuning: { stallMs: STALL_MS },
       signal,
       log: SILENT,
     });
+    return store;
+  };
   const classes = reflect({
     kube,
     path: pathIn(CLASSES, null),
@@ -110,6 +117,14 @@ export function watchCluster(
   // A failed list is ignored here: `health()` reports it.
   const stores = [policies, reloads, pods];
   const firstLists = Promise.all(stores.map(({ synced }) => synced.then(onChange, () => {})));
+  let isWaitOver = false;
+  const waitForOtherLists = async () => {
+    await policies.synced;
+    await sleep(OTHER_LISTS_WAIT_MS, null, { signal });
+    isWaitOver = true;
+    if (!stores.every((it) => it.isSynced())) onChange();
+  };
+  waitForOtherLists().catch(() => {});
 
   const logs = createReportCache(kube);
   const charts = createGateLines(kube);
@@ -165,7 +180,10 @@ export function watchCluster(
     });
   };
   return {
-    isKnown: () => policies.isSynced() || policies.health().failing !== null,
+    isKnown: () =>
+      isWaitOver ||
+      policies.health().failing !== null ||
+      stores.every((it) => it.isSynced() || it.health().failing !== null),
     firstLists: () => (stores.every((it) => it.isSynced()) ? null : firstLists),
     currentView: () => ({
       policies: viewPolicies().toSorted(byUrgency),
@@ -178,6 +196,8 @@ export function watchCluster(
       const policy = policies.list(policyNamespace).find((it) => it.metadata.name === name);
       return policy && withEffectiveSpec(policy, classes.get);
     },
+    findPods: ({ metadata, spec }) =>
+      pods.isCurrent() ? selectPods(pods.list(metadata.namespace), spec) : undefined,
     reloads: (reloadNamespace) => reloads.list(reloadNamespace).toSorted(byAge),
     changed: () => nextChange.promise,
   };
