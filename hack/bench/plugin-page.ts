@@ -9,6 +9,17 @@ import { cpuMsOf } from './measure.ts';
 export type Timing = { readonly wallMs: number; readonly cpuMs: number };
 
 /**
+ * Looks at each frame, and resolves after the frame that shows both parts. A locator soon looks
+ * only twice a second, and that delay would count as the page's.
+ */
+const UNTIL_SHOWN = `new Promise((resolve, reject) => {
+  setTimeout(reject, 300_000, new Error('the page lacks the pods or the changed lines'));
+  const isShown = () => ['.map .stable', '.changes .diff'].every((it) => document.querySelector(it));
+  const look = () => (isShown() ? setTimeout(resolve) : requestAnimationFrame(look));
+  requestAnimationFrame(look);
+})`;
+
+/**
  * From the start of the command until the page shows the policy's pods and changed lines. The CPU
  * time is that of the plugin and of the page's main thread.
  */
@@ -25,8 +36,7 @@ export async function timePage(
   try {
     const [url] = await once(createInterface(child.stdout), 'line');
     await page.goto(`${url}&policy=${policy}`);
-    for (const part of ['.map .stable', '.changes .diff'])
-      await page.locator(part).first().waitFor({ timeout: 300_000 });
+    await page.evaluate(UNTIL_SHOWN);
     const wallMs = performance.now() - startedAt;
     const { metrics } = await session.send('Performance.getMetrics');
     const seconds = metrics.find(({ name }) => name === 'TaskDuration')?.value ?? Number.NaN;
