@@ -40,7 +40,7 @@ export async function verifyLogBench(): Promise<Findings> {
   for (const [kind, pattern] of Object.entries(PATTERNS))
     for (const size of CASES) {
       const name = `${kind}, ${size.pods} × ${size.lines} lines`;
-      const rounds = [];
+      const rounds: Awaited<ReturnType<typeof search>>[] = [];
       while (rounds.length < ROUNDS) rounds.push(await search(pattern, size));
       if (rounds.some(({ found }) => found < size.pods)) broken.push(`${name}: a line was missed`);
       const figures = (['requests', 'kib', 'cpuMs'] as const).map((figure) =>

@@ -235,11 +235,15 @@ function sayWithoutRoom(
   awaited: readonly TargetPod[],
 ): readonly string[] {
   const podsOf = byOwner(view.pods);
-  const crowded = view.owners.filter((owner) => hasNoRoom(owner, podsOf(owner)));
-  return crowded.flatMap((owner) => {
+  // A pod that reloads needs a successor only if its template was abandoned.
+  const replaced = awaited.filter(({ role }) => view.replacesPods || role === 'ignored');
+  const servingOf = byOwner(replaced.filter(isServing));
+  return view.workloads.flatMap((owner) => {
+    if (maxUnavailablePods(view, owner) > 0 || !hasNoRoom(owner, podsOf(owner))) return [];
     const detached = servingDetached(view, owner).filter(({ on }) => !on.includes(stable));
-    const [pod] = [...detached, ...byOwner(awaited)(owner).filter(isServing)];
-    if (pod === undefined || maxUnavailablePods(view, owner) > 0) return [];
-    return `${pod.name} still serves the change, because no pod may stop: delete it if the other pods can take its load`;
+    const [pod] = [...detached, ...servingOf(owner)];
+    if (pod === undefined) return [];
+    const advice = owner.wanted > 1 ? ': delete it if the other pods can take its load' : '';
+    return `${pod.name} still serves the change, because its successor cannot start and no pod may stop${advice}`;
   });
 }

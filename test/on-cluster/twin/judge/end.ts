@@ -24,7 +24,6 @@ export function judgeEnd(sample: Sample): readonly Fault[] {
     if (!servesLikeTwin(sample)) add('wedge', `the twin has ${describeView(plain)}`);
     return faults;
   }
-  if (awaitsRoom(sample)) return faults;
   if (!followsLogins(ours, git)) {
     add(
       'login',
@@ -32,12 +31,14 @@ export function judgeEnd(sample: Sample): readonly Fault[] {
     );
     return faults;
   }
-  if (!hasArrived(ours, git) && !endsLikeTwin(sample) && !mustWaitWithEdit(sample)) {
+  const mustWait = awaitsRoom(sample) || mustWaitWithEdit(sample);
+  if (!hasArrived(ours, git) && !endsLikeTwin(sample) && !mustWait) {
     const wanted = `${git.replicas} of ${git.image}/${git.value}`;
     add('wedge', `Git wants ${wanted}, and the twin has ${describeView(plain)}`);
     return faults;
   }
-  if (plain.isRolledOut && !ours.isRolledOut) add('wedge', 'kubectl rollout status does not end');
+  if (plain.isRolledOut && !ours.isRolledOut && !awaitsRoom(sample))
+    add('wedge', 'kubectl rollout status does not end');
   if (hasStaleSet(ours) && !hasStaleSet(plain))
     add('wedge', 'desired-replicas of a ReplicaSet is stale, so no later template will roll out');
   if (ours.setWrites > 150 + 5 * plain.setWrites)

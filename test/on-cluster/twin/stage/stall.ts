@@ -33,23 +33,30 @@ export async function stallRequest(
       .unref(),
   );
   await once(server.listen(0, machine()), 'listening');
-  const expression = `request.userInfo.username.startsWith('system:serviceaccount:${SYSTEM}:')`;
   const webhook = {
     name: 'stall.twin.test',
     clientConfig: { url: `https://${machine()}:${(server.address() as AddressInfo).port}` },
     rules: [{ apiGroups: [''], apiVersions: ['v1'], ...RULES[request] }],
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
-    matchConditions: [{ name: 'operator', expression }],
+    matchConditions: [{ name: 'operator', expression: isAccountIn(SYSTEM) }],
     timeoutSeconds: STALL_SECONDS,
     failurePolicy: 'Ignore',
     sideEffects: 'None',
     admissionReviewVersions: ['v1'],
   };
+  // A controller may delete the pod that we are about to delete. It must not come first.
+  const refusal = {
+    ...webhook,
+    name: 'refuse.twin.test',
+    clientConfig: { service: { namespace, name: 'nobody' } },
+    matchConditions: [{ name: 'controller', expression: isAccountIn('kube-system') }],
+    failurePolicy: 'Fail',
+  };
   const config = manifest(
     'admissionregistration.k8s.io/v1',
     'ValidatingWebhookConfiguration',
     namespace,
-    { webhooks: [webhook] },
+    { webhooks: [webhook, refusal] },
   );
   const signal = AbortSignal.timeout(MAX_WAIT_MS);
   try {
@@ -58,4 +65,8 @@ export async function stallRequest(
     server.close();
     await kube.remove(pathTo(config));
   }
+}
+
+function isAccountIn(namespace: string): string {
+  return `request.userInfo.username.startsWith('system:serviceaccount:${namespace}:')`;
 }
