@@ -47,7 +47,7 @@ FROM runtime AS operator
 COPY --from=build /out/operator/ /
 WORKDIR /app
 USER 65532
-ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=32768 MALLOC_TRIM_THRESHOLD_=65536
+ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=65536
 ENTRYPOINT ["/usr/bin/node", "--disable-sigusr1", "--max-semi-space-size=16", "--heap-growing-percent=20", "--external-memory-accounted-in-global-limit", "--max-old-space-size=4096", "/app/operator.mjs"]
 CMD []
 
@@ -55,6 +55,6 @@ FROM runtime AS sidecar
 COPY --from=build /out/sidecar/ /
 WORKDIR /app
 USER 65532
-ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=32768 MALLOC_TRIM_THRESHOLD_=65536
+ENV MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=65536 MALLOC_TRIM_THRESHOLD_=65536
 ENTRYPOINT ["/usr/bin/node", "--disable-sigusr1", "--max-semi-space-size=1", "--max-old-space-size=32", "--jitless", "--expose-gc", "/app/sidecar.cjs"]
 CMD []
