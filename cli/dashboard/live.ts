@@ -41,7 +41,7 @@ export type LiveView = Notices & {
 };
 
 export type Live = {
-  /** True once the first lists have arrived or failed, or the policies have waited for the rest. */
+  /** True once the first lists have arrived or failed, or OTHER_LISTS_WAIT_MS has passed. */
   readonly isKnown: () => boolean;
   /** Resolves when the first lists have all arrived. Null from then on. */
   readonly firstLists: () => Promise<unknown> | null;
@@ -61,7 +61,7 @@ export type Live = {
 export const POLL_INTERVAL_MS = 1000;
 /** A user may have the right to get a Namespace, and not to watch it. So the notices are polled. */
 const NOTICE_INTERVAL_MS = 5000;
-/** A view without pods or Reloads costs as much as a whole one, so the policies wait for them. */
+/** The first view waits this long for pods and Reloads. A view without them is no cheaper. */
 const OTHER_LISTS_WAIT_MS = 400;
 /** A connection that dies without an error is noticed after this time. */
 const STALL_MS = 30_000;

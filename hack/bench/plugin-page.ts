@@ -9,8 +9,9 @@ import { cpuMsOf } from './measure.ts';
 export type Timing = { readonly wallMs: number; readonly cpuMs: number };
 
 /**
- * Looks at each frame, and resolves after the frame that shows both parts. A locator soon looks
- * only twice a second, and that delay would count as the page's.
+ * This script checks each frame for the pods and the changed lines. Playwright's own wait checks
+ * only twice a second, which would add to the figure. The first timer only catches a hang. The
+ * second one lets the browser draw the frame.
  */
 const UNTIL_SHOWN = `new Promise((resolve, reject) => {
   setTimeout(reject, 300_000, new Error('the page lacks the pods or the changed lines'));

@@ -185,7 +185,7 @@ async function hasMatch(
   const perTurn = Math.ceil(MAX_STEPS / (compiled.programSize() * MAX_LINE_LENGTH));
   for (let i = 0; i < texts.length; i += perTurn) {
     const some = texts.slice(i, i + perTurn);
-    // `test` is usually faster, but some patterns cost it 30 times as much as MAX_STEPS allows.
+    // RE2JS's `test` is usually faster than `find`, but 30 times slower for some patterns.
     if (await inTurn(async () => some.some((text) => compiled.matcher(text).find()))) return true;
   }
   return false;

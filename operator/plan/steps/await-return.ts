@@ -228,7 +228,7 @@ function sayRefusedInlineConfig(view: View): readonly string[] {
     .map(({ name }) => `${name} keeps the refused env, command or args`);
 }
 
-/** `maxUnavailable` holds in a rollback, too. Only a person may trade the pod for its successor. */
+/** `maxUnavailable` holds in a rollback, too. So the status names the pod that has to stay. */
 function sayWithoutRoom(
   view: View,
   stable: Revision,
