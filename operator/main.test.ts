@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
+import { serveApi } from '../lib/kube/testing/serve-api.ts';
 
 test('the operator ends cleanly if SIGTERM comes before its first lists', async (t) => {
   const { kubeconfig, watched } = await startSlowApiServer(t);
@@ -34,20 +32,6 @@ async function startSlowApiServer(t: TestContext) {
     const details = { name: request.url?.split('/').at(-1) };
     response.writeHead(404).end(JSON.stringify({ kind: 'Status', reason: 'NotFound', details }));
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const folder = mkdtempSync(join(tmpdir(), 'operator-main-'));
-  t.after(() => {
-    server.close().closeAllConnections();
-    rmSync(folder, { recursive: true });
-  });
-  const { port } = server.address() as AddressInfo;
-  const cluster = { server: `http://127.0.0.1:${port}`, 'insecure-skip-tls-verify': true };
-  const kubeconfig = join(folder, 'kubeconfig');
-  const config = {
-    'current-context': 'fake',
-    clusters: [{ name: 'fake', cluster }],
-    contexts: [{ name: 'fake', context: { cluster: 'fake' } }],
-  };
-  writeFileSync(kubeconfig, JSON.stringify(config));
+  const kubeconfig = await serveApi(t, server);
   return { kubeconfig, watched: watched.promise };
 }

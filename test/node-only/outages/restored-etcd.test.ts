@@ -2,13 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { serveApi } from '../../../lib/kube/testing/serve-api.ts';
 import { until } from '../../support/until.ts';
 
 for (const [program, portFlag, collections] of [
@@ -60,22 +57,7 @@ async function startApiServer(t: TestContext) {
     listed.add(pathname.split('/').at(-1));
     watches.push(response);
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const folder = mkdtempSync(join(tmpdir(), 'restored-etcd-'));
-  t.after(() => {
-    server.close().closeAllConnections();
-    rmSync(folder, { recursive: true });
-  });
-  const { port } = server.address() as AddressInfo;
-  const cluster = { server: `http://127.0.0.1:${port}`, 'insecure-skip-tls-verify': true };
-  const kubeconfig = join(folder, 'kubeconfig');
-  const config = {
-    'current-context': 'fake',
-    clusters: [{ name: 'fake', cluster }],
-    users: [{ name: 'fake', user: {} }],
-    contexts: [{ name: 'fake', context: { cluster: 'fake', user: 'fake' } }],
-  };
-  writeFileSync(kubeconfig, JSON.stringify(config));
+  const kubeconfig = await serveApi(t, server);
   const restore = () => {
     resourceVersion = '4';
     listed.clear();
