@@ -32,6 +32,7 @@ if [ -n "$(picked fleet)" ]; then
   export KUBE_BIN=$BIN KUBECTL=$BIN/kubectl
 fi
 cd "$ROOT"
+[ -z "$(picked plugin)" ] || hack/make/chromium.sh
 audit="--audit-policy-file=$ROOT/hack/bench/audit-policy.yaml --audit-log-path=$ROOT/dist/bench/audit.log --audit-log-maxsize=1000"
 mkdir -p dist/bench
 rm -f dist/bench/*.log
