@@ -2,6 +2,7 @@
 // Secret.
 
 import { z } from 'zod';
+import { count, textField } from './basic-fields.ts';
 import { durationField } from './duration.ts';
 import { BROKERS, contains, SERVERS } from './external/servers.ts';
 import { conditionOf, type Kind, objectOf, time } from './kind.ts';
@@ -58,36 +59,25 @@ const ExternalConfigSpec = z.object({
     ),
 });
 
-const Ready = conditionOf(
-  z.enum(['Ready']).describe('Whether the ConfigMap or Secret is in sync with the server.'),
-);
+const Ready = conditionOf(['Ready'], 'Whether the ConfigMap or Secret is in sync with the server.');
 
 const ExternalConfigStatus = z.object({
-  observedGeneration: z
-    .int()
-    .min(0)
+  observedGeneration: count()
     .optional()
     .describe('The generation of the spec that this status is based on.'),
-  version: z
-    .string()
-    .max(256)
+  version: textField(256)
     .optional()
     .describe('The version reported by the server, such as a Git commit.'),
-  changedBy: z
-    .string()
-    .max(256)
-    .optional()
-    .describe('Who made the change, if the server reports it.'),
+  changedBy: textField(256).optional().describe('Who made the change, if the server reports it.'),
   lastChangeTime: time.optional().describe('When the ConfigMap or Secret was last written.'),
   session: z
     .object({
-      marker: z.string().max(16_384).describe('The token for the next request.'),
+      marker: textField(16_384).describe('The token for the next request.'),
       earliestTime: time.describe('The earliest time for that request.'),
       generation: z.number().int().describe("The ExternalConfig's generation at the last poll."),
-      targetVersion: z
-        .string()
-        .max(64)
-        .describe('The resourceVersion of the ConfigMap or Secret at the last poll.'),
+      targetVersion: textField(64).describe(
+        'The resourceVersion of the ConfigMap or Secret at the last poll.',
+      ),
     })
     .optional()
     .describe(
@@ -99,6 +89,8 @@ const ExternalConfigStatus = z.object({
       'The Ready condition, for use by kubectl wait, Argo CD, Flux and Helm. While it is False, the last copied content is kept.',
     ),
 });
+
+const READY_PATH = '.status.conditions[?(@.type=="Ready")]';
 
 export const externalConfigKind: Kind = {
   kind: 'ExternalConfig',
@@ -113,15 +105,10 @@ export const externalConfigKind: Kind = {
     'The result of the most recent copy.',
   ),
   columns: [
-    { name: 'Ready', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].status' },
-    { name: 'Reason', type: 'string', jsonPath: '.status.conditions[?(@.type=="Ready")].reason' },
+    { name: 'Ready', type: 'string', jsonPath: `${READY_PATH}.status` },
+    { name: 'Reason', type: 'string', jsonPath: `${READY_PATH}.reason` },
     { name: 'Version', type: 'string', jsonPath: '.status.version' },
-    {
-      name: 'Message',
-      type: 'string',
-      jsonPath: '.status.conditions[?(@.type=="Ready")].message',
-      priority: 1,
-    },
+    { name: 'Message', type: 'string', jsonPath: `${READY_PATH}.message`, priority: 1 },
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
   ],
 };

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { type AccessSpec, FIXED_LOGINS, LOGINS, SCHEMES } from './access.ts';
+import { nonEmptyText, positiveInt, textField } from './basic-fields.ts';
 import { dataKey, objectRef } from './names.ts';
 import { expression } from './re2.ts';
 import { eitherOr, mapOf, matches, type Rule, ruled, setOf } from './rule.ts';
@@ -10,7 +11,7 @@ import { eitherOr, mapOf, matches, type Rule, ruled, setOf } from './rule.ts';
 const JSON_PATH = /^\$(\.[A-Za-z_][-A-Za-z0-9_]*|\[[0-9]{1,9}\]|\['[^']+'\])*$/;
 
 export const jsonPath = ruled(
-  z.string().max(256),
+  textField(256),
   matches(JSON_PATH, "jsonPath must be a path such as $.config.version or $.items[0]['a name']"),
 );
 
@@ -22,18 +23,18 @@ const ADDRESS_WITH_QUERY =
 export function address(example: string, allowsQuery = false) {
   const message = `address must be an HTTP or HTTPS URL with no credentials${allowsQuery ? '' : ', query'} or fragment, such as ${example}`;
   return ruled(
-    z.string().max(1024),
+    textField(1024),
     matches(allowsQuery ? ADDRESS_WITH_QUERY : ADDRESS, message),
   ).describe(`The address of the server, such as ${example}.`);
 }
 
 export function port() {
-  return z.int().min(1).max(65_535).describe('The port that the app listens on at localhost.');
+  return positiveInt().max(65_535).describe('The port that the app listens on at localhost.');
 }
 
 export function httpPath(example: string) {
   const path = ruled(
-    z.string().max(1024),
+    textField(1024),
     matches(/^\/[\x21-\x7e]*$/, 'path must start with / and contain no spaces, such as ' + example),
   );
   return path.describe(`The request path, including any query string, such as ${example}.`);
@@ -76,14 +77,14 @@ export function fixedAuthIn(namespaceOwner: string) {
 }
 
 const EndpointParam = z.object({
-  name: z.string().min(1).max(64).describe("The parameter's name."),
-  value: z.string().max(512).describe("The parameter's value. Do not use this for secrets."),
+  name: nonEmptyText(64).describe("The parameter's name."),
+  value: textField(512).describe("The parameter's value. Do not use this for secrets."),
 });
 
 /** The login of a handle, a gate or an ExternalConfig. */
 export function authIn(namespaceOwner: string) {
   const oauth2 = z.object({
-    scopes: setOf(z.array(z.string().min(1).max(256)).max(16))
+    scopes: setOf(z.array(nonEmptyText(256)).max(16))
       .optional()
       .describe('The scopes to request.'),
     endpointParams: mapOf('name', z.array(EndpointParam).max(8))

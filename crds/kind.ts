@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod';
+import { count, nonEmptyText, textField } from './basic-fields.ts';
 import { mapOf, matches, ruled } from './rule.ts';
 
 export const GROUP = 'fleetreload.dev';
@@ -133,7 +134,7 @@ export const LISTED_MESSAGE_MAX = 180;
  * writers shorten it with `cut`.
  */
 export function messageField(max: typeof MESSAGE_MAX | typeof LISTED_MESSAGE_MAX) {
-  return z.string().max(max);
+  return textField(max);
 }
 
 /** The schema of a timestamp from the operator's clock, such as `2026-11-24T22:41:07.123Z`. */
@@ -145,11 +146,8 @@ export function timeOf(at: number): string {
 }
 
 const Condition = conditionOf(
-  z
-    .enum(['Ready', 'Reconciling', 'Stalled', 'Protected'])
-    .describe(
-      'The condition type. Ready: every pod is running the current content of its sources and no pods are failing; Unknown if this cannot be determined. Reconciling: a rollout is in progress or paused. Stalled: manual intervention is required. Protected: a bad edit would be stopped; if False, the message describes the gap.',
-    ),
+  ['Ready', 'Reconciling', 'Stalled', 'Protected'],
+  'The condition type. Ready: every pod is running the current content of its sources and no pods are failing; Unknown if this cannot be determined. Reconciling: a rollout is in progress or paused. Stalled: manual intervention is required. Protected: a bad edit would be stopped; if False, the message describes the gap.',
 );
 
 /**
@@ -158,18 +156,20 @@ const Condition = conditionOf(
  */
 export const Conditions = mapOf('type', z.array(Condition).max(8));
 
-export function conditionOf<Type extends z.ZodType<string>>(type: Type) {
+/** A condition of one of these `types`. `description` explains them. */
+export function conditionOf<const Types extends readonly string[]>(
+  types: Types,
+  description: string,
+) {
   return z.object({
-    type,
+    type: z.enum(types).describe(description),
     status: z.enum(['True', 'False', 'Unknown']).describe('Whether the condition is met.'),
-    observedGeneration: z
-      .int()
-      .min(0)
+    observedGeneration: count()
       .optional()
       .describe('The generation of the spec that this condition describes.'),
     lastTransitionTime: time.describe('When the status last changed.'),
     reason: ruled(
-      z.string().min(1).max(64),
+      nonEmptyText(64),
       matches(/^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$/, 'reason must be one word'),
     ).describe('A machine-readable reason for the status.'),
     message: messageField(MESSAGE_MAX).describe('A human-readable explanation of the status.'),

@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod';
+import { nonEmptyText, textField } from './basic-fields.ts';
 import { celText, matches, type Rule, ruled, setOf } from './rule.ts';
 
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
@@ -15,7 +16,7 @@ const DATA_KEY = /^\.?[-_a-zA-Z0-9][-._a-zA-Z0-9]*$/;
 /** The name of an object in the API, such as a ConfigMap's. */
 export function objectName(field: string) {
   return ruled(
-    z.string().min(1).max(253),
+    nonEmptyText(253),
     matches(
       DNS_NAME,
       `${field} must be a valid object name, consisting of lowercase letters, digits, hyphens or dots`,
@@ -33,9 +34,14 @@ export const secretKeyRef = objectRef('Secret').extend({
   key: dataKey('key').describe('The key to select.'),
 });
 
+/** A reference to a Secret with a login. */
+export const passwordRef = z.object({
+  secret: objectRef('Secret').describe('A Secret with the keys username and password.'),
+});
+
 export function containerName(field: string) {
   return ruled(
-    z.string().min(1).max(63),
+    nonEmptyText(63),
     matches(
       DNS_LABEL,
       `${field} must be a valid container name, consisting of lowercase letters, digits or hyphens`,
@@ -46,7 +52,7 @@ export function containerName(field: string) {
 /** A key of a ConfigMap or Secret, which is a file's name. */
 export function dataKey(field: string) {
   return ruled(
-    z.string().min(1).max(253),
+    nonEmptyText(253),
     matches(
       DATA_KEY,
       `${field} must consist of letters, digits, hyphens, underscores or dots, and must not start with two dots`,
@@ -61,7 +67,7 @@ export const CHANGE_MAX = 128;
 /** The annotation of a source that lets one edit skip its bakes. Its value is the reason. */
 export const URGENT = 'fleetreload.dev/urgent';
 
-export const changeName = z.string().min(1).max(CHANGE_MAX);
+export const changeName = nonEmptyText(CHANGE_MAX);
 
 export const LABEL_KEY =
   /^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/;
@@ -70,14 +76,14 @@ export const LABEL_VALUE = /^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$/;
 
 export function labelKey(field: string, example: string) {
   return ruled(
-    z.string().max(LABEL_KEY_MAX),
+    textField(LABEL_KEY_MAX),
     matches(LABEL_KEY, `${field} must be a valid label key, such as ${example}`),
   );
 }
 
 function labelValue(field: string) {
   return ruled(
-    z.string().max(63),
+    textField(63),
     matches(
       LABEL_VALUE,
       `${field} must contain valid label values, consisting of letters, digits, hyphens, underscores or dots`,

@@ -1,6 +1,7 @@
 // The schema of `spec.preflight`: checks of an edit that run before any pod gets it.
 
 import { z } from 'zod';
+import { nonEmptyText, textField, unvalidatedObject } from './basic-fields.ts';
 import { durationField } from './duration.ts';
 import { eitherOr, matches, ruled, setOf } from './rule.ts';
 
@@ -8,34 +9,25 @@ import { eitherOr, matches, ruled, setOf } from './rule.ts';
 const ALLOWABLE_CHANGES = ['Empty'] as const;
 
 const KeySchema = z.object({
-  source: z.string().min(1).max(253).describe('The name of the ConfigMap or Secret.'),
-  key: z
-    .string()
-    .min(1)
-    .max(253)
-    .describe(
-      'The key to validate. If its name ends in .json or .jsonc, it is parsed as JSON, with comments and trailing commas. Otherwise it is parsed as YAML 1.2 with merge keys, so yes and on are strings. Each document that is not empty must match. A schema with fields is refused for other formats, such as .properties and .toml.',
-    ),
-  schema: z
-    .looseObject({})
-    .meta({ 'x-kubernetes-preserve-unknown-fields': true })
-    .describe(
-      'A self-contained JSON Schema. Draft 2020-12 is assumed unless $schema specifies another draft. The keyword format is enforced, and its duration is that of ISO 8601, such as PT30S. $dynamicRef is followed if its anchor is unique or belongs to the root schema, and refused otherwise. An invalid schema holds every edit, and kubectl reload lint reports it.',
-    ),
+  source: nonEmptyText(253).describe('The name of the ConfigMap or Secret.'),
+  key: nonEmptyText(253).describe(
+    'The key to validate. If its name ends in .json or .jsonc, it is parsed as JSON, with comments and trailing commas. Otherwise it is parsed as YAML 1.2 with merge keys, so yes and on are strings. Each document that is not empty must match. A schema with fields is refused for other formats, such as .properties and .toml.',
+  ),
+  schema: unvalidatedObject().describe(
+    'A self-contained JSON Schema. Draft 2020-12 is assumed unless $schema specifies another draft. The keyword format is enforced, and its duration is that of ISO 8601, such as PT30S. $dynamicRef is followed if its anchor is unique or belongs to the root schema, and refused otherwise. An invalid schema holds every edit, and kubectl reload lint reports it.',
+  ),
 });
 
 /** Runs the app's own config check in a pod that gets no traffic. */
 const Checker = ruled(
   z.object({
-    container: z
-      .string()
-      .max(63)
+    container: textField(63)
       .optional()
       .describe(
         'The container whose image, user, files and variables the check uses. Defaults to the first container that reads a source.',
       ),
     command: z
-      .array(z.string().max(1024))
+      .array(textField(1024))
       .min(1)
       .max(32)
       .optional()
@@ -69,7 +61,7 @@ export const Preflight = z.object({
     "Runs the app's config checker, or starts the app, in a separate pod. Requires the jobGate Helm value, because the check runs as a Job.",
   ),
   maxGrowth: ruled(
-    z.string().max(6),
+    textField(6),
     matches(/^[1-9][0-9]{0,4}%$/, 'maxGrowth must be a percentage from 1% to 99999%'),
   )
     .default(SIZE_LIMITS.maxGrowth)
@@ -77,7 +69,7 @@ export const Preflight = z.object({
       'How much a key can grow relative to the stable revision. For example, 50% allows a 100 KB key to grow to 150 KB. Keys of up to 16 KiB are exempt. Secrets are checked only if the limit is below its default.',
     ),
   maxShrink: ruled(
-    z.string().max(4),
+    textField(4),
     matches(/^([1-9][0-9]?|100)%$/, 'maxShrink must be a percentage from 1% to 100%'),
   )
     .default(SIZE_LIMITS.maxShrink)

@@ -3,9 +3,10 @@
 
 import { z } from 'zod';
 import { SIGNALS } from './access.ts';
+import { nonEmptyText, textField } from './basic-fields.ts';
 import { httpPath, port } from './http.ts';
 
-const texts = (max: number) => z.array(z.string().min(1).max(256)).max(max);
+const texts = (max: number) => z.array(nonEmptyText(256)).max(max);
 
 const HttpReload = z.object({
   port: port(),
@@ -30,7 +31,7 @@ const HttpReload = z.object({
 
 const SignalReload = z.object({
   signal: z.enum(SIGNALS).describe('The signal that makes the program reload.'),
-  process: z.string().min(1).max(15).describe('The name of the process, such as nginx.'),
+  process: nonEmptyText(15).describe('The name of the process, such as nginx.'),
   renewsWorkers: z
     .boolean()
     .optional()
@@ -41,17 +42,13 @@ const SignalReload = z.object({
 
 const Counters = z.object({
   port: port().optional().describe('The metrics port, if the pod does not specify one.'),
-  path: z.string().max(256).optional().describe('The metrics path. Defaults to /metrics.'),
-  requests: z
-    .string()
-    .max(200)
+  path: textField(256).optional().describe('The metrics path. Defaults to /metrics.'),
+  requests: textField(200)
     .optional()
     .describe(
       'The counter of all requests or jobs, such as jobs_total. Well-known counters are detected automatically.',
     ),
-  errors: z
-    .string()
-    .max(200)
+  errors: textField(200)
     .optional()
     .describe(
       'The counter of failed requests or jobs, such as jobs_total{result="failed"}. Requires requests.',
@@ -60,11 +57,9 @@ const Counters = z.object({
 
 export type Profile = z.output<typeof Profile>;
 export const Profile = z.object({
-  name: z
-    .string()
-    .min(1)
-    .max(63)
-    .describe('The name of the program. A profile replaces the built-in one of the same name.'),
+  name: nonEmptyText(63).describe(
+    'The name of the program. A profile replaces the built-in one of the same name.',
+  ),
   images: texts(8)
     .optional()
     .describe(

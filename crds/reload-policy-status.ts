@@ -2,6 +2,7 @@
 // the CRD.
 
 import { z } from 'zod';
+import { count, positiveInt, textField } from './basic-fields.ts';
 import { DECIMAL_MAX } from './decimal.ts';
 import { GATES_MAX } from './gates/gates.ts';
 import { Conditions, LISTED_MESSAGE_MAX, MESSAGE_MAX, messageField, time } from './kind.ts';
@@ -14,7 +15,7 @@ import {
   RevisionSources,
   revisionName,
   rolloutNumber,
-  SourceKind,
+  SourceFields,
   WaveRecords,
 } from './rollout.ts';
 import { SOURCES_MAX } from './source.ts';
@@ -26,8 +27,7 @@ import { SOURCES_MAX } from './source.ts';
 export const QUARANTINED_MAX = 20;
 export const FAILED_PODS_MAX = 20;
 
-const count = () => z.int().min(0);
-const shortText = z.string().max(64);
+const shortText = textField(64);
 
 const PodCounts = z.object({
   total: count().describe(
@@ -81,7 +81,7 @@ const Verdict = z.object({
   ),
   pods: count().describe('The number of these pods.'),
   names: z
-    .array(z.string().max(253))
+    .array(textField(253))
     .max(VERDICT_NAMES_MAX)
     .optional()
     .describe('Up to 20 of these pods. Absent if they run the edit, or another revision.'),
@@ -94,8 +94,8 @@ export const READ_FILES_MAX = 20;
 
 const SourceKey = z.object({
   kind: z.enum(['ConfigMap', 'Secret']).describe("The source's kind."),
-  name: z.string().max(253).describe("The source's name."),
-  key: z.string().max(253).describe('The key of the file.'),
+  name: textField(253).describe("The source's name."),
+  key: textField(253).describe('The key of the file.'),
 });
 
 const Reads = z.object({
@@ -168,31 +168,21 @@ const Quarantined = z.object({
     ),
 });
 
-const SourceDelivery = z.object({
-  kind: SourceKind.describe('The kind of the source.'),
-  name: z.string().max(253).describe('The name of the source.'),
-  delivery: z.string().max(16).describe('Watch, Reload, Restart, NextStart or Live.'),
-  reason: z
-    .string()
-    .max(32)
-    .describe(
-      'A code that indicates why this delivery was chosen. For an explanation, run kubectl reload status.',
-    ),
+const SourceDelivery = SourceFields.extend({
+  delivery: textField(16).describe('Watch, Reload, Restart, NextStart or Live.'),
+  reason: textField(32).describe(
+    'A code that indicates why this delivery was chosen. For an explanation, run kubectl reload status.',
+  ),
 });
 
-const ObservedSource = z.object({
-  kind: SourceKind.describe('The kind of the source.'),
-  name: z.string().max(253).describe('The name of the source.'),
-  resourceVersion: z
-    .string()
-    .max(64)
-    .describe(
-      'The most recently observed resourceVersion. Use it to check whether the operator has seen an edit.',
-    ),
+const ObservedSource = SourceFields.extend({
+  resourceVersion: textField(64).describe(
+    'The most recently observed resourceVersion. Use it to check whether the operator has seen an edit.',
+  ),
 });
 
 const FailedPod = z.object({
-  name: z.string().max(253).describe("The pod's name."),
+  name: textField(253).describe("The pod's name."),
   message: messageField(LISTED_MESSAGE_MAX).describe(
     'The error that the pod reported or the operator observed.',
   ),
@@ -211,13 +201,13 @@ const Reason = z.object({
   waves: count().optional().describe('The total number of waves.'),
   rollout: count().optional().describe('The rollout that the reason refers to.'),
   names: z
-    .array(z.string().max(300))
+    .array(textField(300))
     .max(20)
     .optional()
     .describe(
       'The pods, gates, controllers or budgets that the reason refers to. Limited to four, except for gates.',
     ),
-  by: z.string().max(BY_MAX).optional().describe('The user who caused this state.'),
+  by: textField(BY_MAX).optional().describe('The user who caused this state.'),
   at: shortText.optional().describe('When this state ends.'),
   limit: shortText.optional().describe('The limit that was reached, as written in the policy.'),
   text: messageField(MESSAGE_MAX).optional().describe('Text provided by a user, an app or an API.'),
@@ -225,7 +215,7 @@ const Reason = z.object({
 });
 
 const Gate = z.object({
-  name: z.string().max(63).describe('The name of the gate. The Job gate is named job.'),
+  name: textField(63).describe('The name of the gate. The Job gate is named job.'),
   verdict: z
     .enum(['Pass', 'NotJudged', 'Wait', 'Fail', 'Unknown', 'Pause'])
     .describe(
@@ -238,11 +228,11 @@ const Gate = z.object({
         .enum(['Percent', 'PerPodPerMinute'])
         .describe('The unit of the rates: a percentage of requests, or errors per pod per minute.'),
       canary: z
-        .array(z.string().max(DECIMAL_MAX))
+        .array(textField(DECIMAL_MAX))
         .max(12)
         .describe('The error rates of pods on the candidate revision.'),
       stable: z
-        .array(z.string().max(DECIMAL_MAX))
+        .array(textField(DECIMAL_MAX))
         .max(12)
         .describe('The error rates of pods on the stable revision.'),
     })
@@ -298,9 +288,7 @@ export const ReloadPolicyStatus = z.object({
   outcome: Outcome.optional().describe(
     'How the last rollout ended. Absent while it is in progress or rolling back.',
   ),
-  wave: z
-    .int()
-    .min(1)
+  wave: positiveInt()
     .optional()
     .describe('The current or most recent wave, starting from 1. Absent until a wave has started.'),
   startTime: time.optional().describe('When the rollout began.'),

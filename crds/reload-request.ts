@@ -96,11 +96,8 @@ const ReloadRequestSpec = ruled(
 );
 
 const Accepted = conditionOf(
-  z
-    .enum(['Accepted'])
-    .describe(
-      'The condition type. If Accepted is False, the message explains why the request was refused.',
-    ),
+  ['Accepted'],
+  'The condition type. If Accepted is False, the message explains why the request was refused.',
 );
 
 export type ReloadRequestStatus = z.output<typeof ReloadRequestStatus>;

@@ -1,6 +1,7 @@
 /** The Reload kind: the record of one rollout. */
 
 import { z } from 'zod';
+import { count, positiveInt, textField } from './basic-fields.ts';
 import {
   conditionOf,
   type Kind,
@@ -51,35 +52,25 @@ export const ReloadSpec = ruled(
     change: changeName
       .optional()
       .describe("The value of the policy's spec.change when the rollout started."),
-    summary: z
-      .string()
-      .max(253)
+    summary: textField(253)
       .optional()
       .describe('What the rollout changes, such as "ConfigMap web-config, default.conf".'),
-    changedBy: z
-      .string()
-      .max(253)
+    changedBy: textField(253)
       .optional()
       .describe(
         'The field manager that edited the source or the pod template, such as kubectl-client-side-apply. It names a tool, and not a person.',
       ),
     helm: z
       .object({
-        release: z.string().max(253).describe('The name of the release.'),
-        namespace: z
-          .string()
-          .max(63)
+        release: textField(253).describe('The name of the release.'),
+        namespace: textField(63)
           .regex(DNS_LABEL)
           .optional()
           .describe("The release's namespace, if it is not that of the policy."),
-        revision: z
-          .int()
-          .min(1)
+        revision: positiveInt()
           .optional()
           .describe('The revision that made the change. Absent if the operator cannot read it.'),
-        serving: z
-          .int()
-          .min(1)
+        serving: positiveInt()
           .optional()
           .describe('The revision that the pods ran when the rollout started, if it is known.'),
       })
@@ -99,21 +90,19 @@ export const ReloadSpec = ruled(
 const RECEIVERS_MAX = 64;
 
 const PodCounts = z.object({
-  assigned: z.int().min(0).describe('The number of pods that were assigned the revision.'),
-  applied: z.int().min(0).describe('The number of pods that applied the revision.'),
-  refused: z.int().min(0).describe('The number of pods that refused the revision.'),
+  assigned: count().describe('The number of pods that were assigned the revision.'),
+  applied: count().describe('The number of pods that applied the revision.'),
+  refused: count().describe('The number of pods that refused the revision.'),
 });
 
 /** The maximum length of a list of pod names. This limit keeps a Reload at a few KB. */
 export const PODS_MAX = 100;
-const podNames = () => z.array(z.string().max(253)).max(PODS_MAX);
+const podNames = () => z.array(textField(253)).max(PODS_MAX);
 
 const Pods = z.object({
   applied: podNames().describe('Pods that ran the revision.'),
   refused: podNames().describe('Pods that refused it.'),
-  others: z
-    .int()
-    .min(1)
+  others: positiveInt()
     .optional()
     .describe(
       'The number of additional pods that are not listed. Absent if the lists are complete.',
@@ -124,25 +113,17 @@ const Pods = z.object({
 const TEMPLATES_MAX = 50;
 
 const Template = z.object({
-  name: z
-    .string()
-    .max(253)
-    .describe('The name of the ReplicaSet or ControllerRevision, such as web-5d9c7b.'),
-  from: z
-    .string()
-    .max(253)
-    .optional()
-    .describe('The name of the template that was serving before.'),
+  name: textField(253).describe(
+    'The name of the ReplicaSet or ControllerRevision, such as web-5d9c7b.',
+  ),
+  from: textField(253).optional().describe('The name of the template that was serving before.'),
 });
 
 export const DETAILS_MAX = 6;
 
 const Condition = conditionOf(
-  z
-    .enum(['Complete', 'Succeeded'])
-    .describe(
-      'The condition type. Complete: the rollout has finished, including any rollback. Succeeded: its revision became stable. The reason is the outcome.',
-    ),
+  ['Complete', 'Succeeded'],
+  'The condition type. Complete: the rollout has finished, including any rollback. Succeeded: its revision became stable. The reason is the outcome.',
 );
 
 export type ReloadStatus = z.output<typeof ReloadStatus>;
@@ -176,9 +157,7 @@ export const ReloadStatus = z.object({
     .describe(
       "The value of the policy's spec.change, if it was set after the rollout started. Takes precedence over spec.change.",
     ),
-  awaitsApproval: z
-    .int()
-    .min(0)
+  awaitsApproval: count()
     .optional()
     .describe('The wave that is waiting for approval. Zero or absent if there is none.'),
   startTime: time.optional().describe('When the rollout started.'),
@@ -190,8 +169,8 @@ export const ReloadStatus = z.object({
   ),
   log: z
     .object({
-      pod: z.string().max(253).describe("The pod's name."),
-      container: z.string().max(63).describe("The container's name."),
+      pod: textField(253).describe("The pod's name."),
+      container: textField(63).describe("The container's name."),
       masked: z
         .boolean()
         .optional()
@@ -200,9 +179,9 @@ export const ReloadStatus = z.object({
         ),
       encrypted: z
         .object({
-          data: z.string().max(32_768).describe('The lines, encrypted with AES-256-GCM.'),
-          keyName: z.string().max(253).describe('The name of the LogKey.'),
-          keyVersion: z.string().max(64).describe('The resourceVersion of the LogKey.'),
+          data: textField(32_768).describe('The lines, encrypted with AES-256-GCM.'),
+          keyName: textField(253).describe('The name of the LogKey.'),
+          keyVersion: textField(64).describe('The resourceVersion of the LogKey.'),
         })
         .describe(
           "The last log lines and the errors before them. `kubectl reload get` decrypts them for users who are allowed to read the pod's log.",
@@ -226,7 +205,7 @@ export const ReloadStatus = z.object({
       'The pod templates that were released with the revision, and whose pods start with it. Absent for a config-only edit.',
     ),
   messages: z
-    .record(z.string(), z.string().max(16))
+    .record(z.string(), textField(16))
     .meta({ maxProperties: RECEIVERS_MAX })
     .optional()
     .describe(

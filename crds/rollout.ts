@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod';
+import { count, positiveInt, textField } from './basic-fields.ts';
 import { LISTED_MESSAGE_MAX, messageField, time } from './kind.ts';
 import { matches, ruled } from './rule.ts';
 import { SOURCES_MAX } from './source.ts';
@@ -14,8 +15,8 @@ const Clause = z.object({
     .describe(
       "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back.",
     ),
-  gate: z.string().max(63).optional().describe('The gate that the clause is about.'),
-  semicolons: z.int().min(1).optional().describe('The number of semicolons inside the clause.'),
+  gate: textField(63).optional().describe('The gate that the clause is about.'),
+  semicolons: positiveInt().optional().describe('The number of semicolons inside the clause.'),
 });
 
 type ClauseList = readonly z.output<typeof Clause>[];
@@ -30,15 +31,14 @@ export const BY_MAX = 253;
 /** The maximum number of waves in a policy. */
 export const WAVES_MAX = 16;
 
-export const waveNumber = () => z.int().min(1).max(WAVES_MAX);
+export const waveNumber = () => positiveInt().max(WAVES_MAX);
 
 const Acknowledged = z.object({
   action: z.enum(['Abort', 'Pause', 'Promote', 'Approve']).describe('The action.'),
   wave: waveNumber().optional().describe('The wave, for Promote and Approve.'),
-  by: z
-    .string()
-    .max(BY_MAX)
-    .describe('The user, if admission checked the name. Otherwise the field manager of the write.'),
+  by: textField(BY_MAX).describe(
+    'The user, if admission checked the name. Otherwise the field manager of the write.',
+  ),
   reason: messageField(LISTED_MESSAGE_MAX).optional().describe('The reason that the user gave.'),
   time: time.describe('When the operator handled the action.'),
   refused: messageField(LISTED_MESSAGE_MAX)
@@ -56,18 +56,16 @@ const HEX_16 = /^[0-9a-f]{16}$/;
 
 /** A revision's name has 16 hex digits. Equal content has the same name. */
 export function revisionName(field: string) {
-  return ruled(
-    z.string().max(16),
-    matches(HEX_16, `${field} must be a revision name of 16 hex digits`),
-  );
+  return ruled(textField(16), matches(HEX_16, `${field} must be a revision name of 16 hex digits`));
 }
 
-export const SourceKind = z.enum(['ConfigMap', 'Secret']);
+export const SourceFields = z.object({
+  kind: z.enum(['ConfigMap', 'Secret']).describe('The kind of the source.'),
+  name: textField(253).describe('The name of the source.'),
+});
 
-const RevisionSource = z.object({
-  kind: SourceKind.describe('The kind of the source.'),
-  name: z.string().max(253).describe('The name of the source.'),
-  digest: ruled(z.string().max(16), matches(HEX_16, 'digest must be 16 hex digits'))
+const RevisionSource = SourceFields.extend({
+  digest: ruled(textField(16), matches(HEX_16, 'digest must be 16 hex digits'))
     .optional()
     .describe(
       'The digest of the content, which is stored in the object <source>-<digest>. For a Secret, this is a keyed hash. Absent if an optional source did not exist.',
@@ -96,19 +94,13 @@ export function rolloutNumber({ atLeast }: { readonly atLeast: 0 | 1 }) {
 }
 
 const WaveRecord = z.object({
-  upTo: z
-    .string()
-    .max(6)
-    .describe('The size of the wave as specified in the policy at the time, such as 1 or 10%.'),
-  pods: z
-    .int()
-    .min(0)
-    .describe('The number of pods that the wave reached, including earlier waves.'),
+  upTo: textField(6).describe(
+    'The size of the wave as specified in the policy at the time, such as 1 or 10%.',
+  ),
+  pods: count().describe('The number of pods that the wave reached, including earlier waves.'),
   openTime: time.describe('When the wave opened.'),
   passTime: time.optional().describe('When its bake ended without a failure.'),
-  gates: z
-    .string()
-    .max(180)
+  gates: textField(180)
     .optional()
     .describe('What the gates measured during the bake, or why they could not evaluate it.'),
   clauses: Clauses,
@@ -121,17 +113,13 @@ const WaveRecord = z.object({
       reason: z
         .enum(['GatesPassed', 'NothingToRead', 'NothingToJudge', 'ReleaseBudget'])
         .describe('Why the bake ended early.'),
-      seconds: z
-        .int()
-        .min(1)
+      seconds: positiveInt()
         .max(86_400)
         .describe('The time saved, which is added to the last bake.'),
     })
     .optional()
     .describe('Present if the bake ended early.'),
-  approvedBy: z
-    .string()
-    .max(APPROVED_BY_MAX)
+  approvedBy: textField(APPROVED_BY_MAX)
     .optional()
     .describe(
       'Who approved the wave, truncated to 128 characters. Absent if no approval was required.',

@@ -1,6 +1,7 @@
 /** The fields of a policy that say when pods get an edit: `waves`, `trigger` and `windows`. */
 
 import { z } from 'zod';
+import { nonEmptyText, textField } from './basic-fields.ts';
 import { DURATION, durationField, millis } from './duration.ts';
 import { labelKey } from './names.ts';
 import { celText, matches, type Rule, ruled } from './rule.ts';
@@ -21,7 +22,7 @@ const MAX_COUNT = 100_000;
 /** The schema of `3` or `10%`. `0%` is rejected: write the count 0, if `atLeast` allows it. */
 export function shareField(field: string, { atLeast }: { readonly atLeast: 0 | 1 }) {
   const share = z
-    .union([z.int(), z.string().max(32) as z.ZodType<Share & string>])
+    .union([z.int(), textField(32) as z.ZodType<Share & string>])
     .meta({ 'x-kubernetes-int-or-string': true, maxLength: 32 });
   return ruled(share, {
     cel: `type(self) == int ? self >= ${atLeast} && self <= ${MAX_COUNT} : self in ${CEL_PERCENTS}`,
@@ -141,7 +142,7 @@ const TIME_ZONE = /^[A-Za-z0-9_+-]+(\/[A-Za-z0-9_+-]+)*$/;
 
 const Window = z.object({
   cron: ruled(
-    z.string().min(1).max(128),
+    nonEmptyText(128),
     matches(
       CRON,
       'cron must have five fields (minute, hour, day of month, month and day of week), such as 0 2 * * 1-5',
@@ -153,7 +154,7 @@ const Window = z.object({
     'How long the window stays open. A duration from 1m to 168h.',
   ),
   timeZone: ruled(
-    z.string().min(1).max(64),
+    nonEmptyText(64),
     matches(TIME_ZONE, 'timeZone must be an IANA time zone name, such as Europe/Berlin'),
   )
     .default('UTC')

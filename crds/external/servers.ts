@@ -5,8 +5,9 @@
 
 import { z } from 'zod';
 import { SIGNING_KEYS } from '../access.ts';
+import { nonEmptyText, textField } from '../basic-fields.ts';
 import { address, authIn, caIn, jsonPath } from '../http.ts';
-import { dataKey, objectRef, secretKeyRef } from '../names.ts';
+import { dataKey, objectRef, passwordRef, secretKeyRef } from '../names.ts';
 import { eitherOr, exactlyOneOf, matches, ruled } from '../rule.ts';
 
 // The fields that several kinds share come first.
@@ -15,7 +16,7 @@ import { eitherOr, exactlyOneOf, matches, ruled } from '../rule.ts';
 function socketAddress(example: string) {
   const message = `address must be a tcp:// or tls:// URL with a host and port, such as ${example}`;
   return ruled(
-    z.string().max(300),
+    textField(300),
     matches(/^(tcp|tls):\/\/[-A-Za-z0-9._:[\]]+:[0-9]{1,5}$/, message),
   ).describe(
     `The address of the server, such as ${example}. Use tls:// for an encrypted connection.`,
@@ -43,10 +44,7 @@ const token = z
   .optional()
   .describe(`The token to send. ${SEND_TO_NOTE}`);
 
-export const password = z
-  .object({ secret: objectRef('Secret').describe('A Secret with the keys username and password.') })
-  .optional()
-  .describe(`The credentials to send. ${SEND_TO_NOTE}`);
+export const password = passwordRef.optional().describe(`The credentials to send. ${SEND_TO_NOTE}`);
 
 const certificate = z
   .object({
@@ -66,10 +64,10 @@ function fileKey(example: string) {
 
 /** Fields for servers whose keys are paths, such as `shop/app.yaml`. */
 const treeFields = {
-  key: ruled(z.string().max(512), matches(/[^/]$/, 'key must be a full key, such as shop/app.yaml'))
+  key: ruled(textField(512), matches(/[^/]$/, 'key must be a full key, such as shop/app.yaml'))
     .optional()
     .describe('A single key to copy. For example, shop/app.yaml is stored as app.yaml.'),
-  prefix: ruled(z.string().max(512), matches(/[^/]\/$/, 'prefix must end in /, such as shop/'))
+  prefix: ruled(textField(512), matches(/[^/]\/$/, 'prefix must end in /, such as shop/'))
     .optional()
     .describe(
       'Copies all keys under this prefix, such as shop/. Each key is stored without the prefix, and with slashes replaced by dots.',
@@ -79,7 +77,7 @@ const treeFields = {
 export type Tree = { readonly key?: string | undefined; readonly prefix?: string | undefined };
 
 export const region = ruled(
-  z.string().max(64),
+  textField(64),
   matches(/^[a-z0-9-]+$/, 'region must be a region name, such as eu-central-1'),
 ).describe('The region, such as eu-central-1.');
 
@@ -106,12 +104,10 @@ const credentials = ruled(
 export type AwsCredentials = z.output<typeof credentials>;
 
 export const Model = z.object({
-  name: z.string().min(1).max(128).describe("The model's name, such as fraud."),
-  path: z
-    .string()
-    .min(1)
-    .max(256)
-    .describe("The path of the object relative to the version's directory, such as 1/model.onnx."),
+  name: nonEmptyText(128).describe("The model's name, such as fraud."),
+  path: nonEmptyText(256).describe(
+    "The path of the object relative to the version's directory, such as 1/model.onnx.",
+  ),
 });
 
 /**
@@ -124,10 +120,10 @@ function objectFields<OwnFields extends z.ZodRawShape, Credentials extends z.Zod
   return z.object({
     ...ownFields,
     bucket: ruled(
-      z.string().max(63),
+      textField(63),
       matches(/^[a-z0-9][a-z0-9._-]+$/, 'bucket must be a valid bucket name'),
     ).describe("The bucket's name."),
-    key: z.string().min(1).max(1024).describe("The object's key, such as shop/app.yaml."),
+    key: nonEmptyText(1024).describe("The object's key, such as shop/app.yaml."),
     file: fileKey('app.yaml'),
     model: Model.optional().describe(
       "For objects that are too large for a ConfigMap. Instead of the content, stores a model.json for handle.model with the object's address, size and SHA-256 digest. The sidecar downloads the object.",
@@ -140,10 +136,7 @@ function objectFields<OwnFields extends z.ZodRawShape, Credentials extends z.Zod
  * The message filter of webhooks and brokers. It searches the raw text, so it also finds an S3
  * event inside an SNS message.
  */
-export const contains = z
-  .string()
-  .min(1)
-  .max(256)
+export const contains = nonEmptyText(256)
   .optional()
   .describe(
     'If set, only messages that contain this text trigger a refresh. For example, shop/app.yaml.',
@@ -153,7 +146,7 @@ export const contains = z
 export const ResponseField = ruled(
   z.object({
     header: ruled(
-      z.string().max(128),
+      textField(128),
       matches(/^[A-Za-z0-9-]+$/, 'header must be a valid header name, such as X-Version'),
     )
       .optional()
@@ -211,7 +204,7 @@ const zookeeper = {
 
 const springPathSegment = (field: string) =>
   ruled(
-    z.string().min(1).max(253),
+    nonEmptyText(253),
     matches(
       /^[-A-Za-z0-9._,/]+$/,
       `${field} must consist of letters, digits, hyphens, underscores, dots, slashes or commas`,
@@ -255,8 +248,7 @@ const gcs = {
   schema: objectFields({ address: address(GCS_ADDRESS).default(GCS_ADDRESS), ca }, accessKey),
 };
 
-const nameOrId = (what: string) =>
-  z.string().min(1).max(128).describe(`The name or ID of the ${what}.`);
+const nameOrId = (what: string) => nonEmptyText(128).describe(`The name or ID of the ${what}.`);
 
 const appConfig = {
   describe:
@@ -273,7 +265,7 @@ const appConfig = {
   }),
 };
 
-const mlflowName = (description: string) => z.string().min(1).max(256).describe(description);
+const mlflowName = (description: string) => nonEmptyText(256).describe(description);
 
 const mlflow = {
   describe:
@@ -308,7 +300,7 @@ const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const;
 
 export const Topic = z.object({
   address: socketAddress('tcp://kafka:9092'),
-  topic: z.string().min(1).max(249).describe('The topic, such as config-changes.'),
+  topic: nonEmptyText(249).describe('The topic, such as config-changes.'),
   contains,
   login: password,
   mechanism: z
@@ -323,12 +315,9 @@ const kafka = { describe: 'A Kafka topic.', schema: Topic };
 
 export const Exchange = z.object({
   address: socketAddress('tcp://rabbitmq:5672'),
-  vhost: z.string().min(1).max(255).default('/').describe('The virtual host.'),
-  exchange: z.string().min(1).max(255).describe('The exchange, such as springCloudBus.'),
-  routingKey: z
-    .string()
-    .min(1)
-    .max(255)
+  vhost: nonEmptyText(255).default('/').describe('The virtual host.'),
+  exchange: nonEmptyText(255).describe('The exchange, such as springCloudBus.'),
+  routingKey: nonEmptyText(255)
     .default('#')
     .describe('Selects the messages to receive. # matches all messages.'),
   contains,
@@ -343,7 +332,7 @@ const rabbitmq = {
 };
 
 export const queue = ruled(
-  z.string().max(1024),
+  textField(1024),
   matches(
     /^https?:\/\/[-A-Za-z0-9._:[\]]+\/[-A-Za-z0-9_./]+$/,
     'queue must be a queue URL, such as https://sqs.eu-central-1.amazonaws.com/123456789012/shop',

@@ -1,6 +1,7 @@
 /** The schema of `spec.gates.errors`, which compares the errors of updated and stable pods. */
 
 import { z } from 'zod';
+import { textField } from '../basic-fields.ts';
 import { port } from '../http.ts';
 import { expression } from '../re2.ts';
 import { matches, ruled } from '../rule.ts';
@@ -10,7 +11,7 @@ const SERIES = /^[A-Za-z_:][A-Za-z0-9_:]*(\{\w+="[^"]*"(, ?\w+="[^"]*")*\})?$/;
 
 function series(field: string) {
   return ruled(
-    z.string().max(200),
+    textField(200),
     matches(
       SERIES,
       `${field} must be a counter name, such as orders_total or orders_total{result="failed"}`,
@@ -30,10 +31,7 @@ const Counter = z.object({
     .describe(
       'The metrics port. Defaults to the prometheus.io/port annotation, or the port named metrics.',
     ),
-  path: ruled(
-    z.string().max(256),
-    matches(/^\/[!-~]*$/, 'path must begin with /, such as /metrics'),
-  )
+  path: ruled(textField(256), matches(/^\/[!-~]*$/, 'path must begin with /, such as /metrics'))
     .optional()
     .describe('The metrics path. Defaults to the prometheus.io/path annotation, or /metrics.'),
 });

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { MountedKey } from '../access.ts';
+import { nonEmptyText, positiveInt } from '../basic-fields.ts';
 import { durationField } from '../duration.ts';
 import { DNS_LABEL } from '../names.ts';
 import { mapOf, matches, ruled } from '../rule.ts';
@@ -72,7 +73,7 @@ const RESERVED_GATE_NAMES = ['job', 'readiness', 'refusal'];
 /** The `name` field of a gate. The name appears in messages and metrics. */
 export function gateName() {
   return ruled(
-    z.string().min(1).max(63),
+    nonEmptyText(63),
     matches(DNS_LABEL, 'name must consist of lowercase letters, digits or hyphens, such as errors'),
     {
       cel: "!(self in ['job', 'readiness', 'refusal'])",
@@ -92,9 +93,7 @@ export function roundFields() {
       .describe(
         'How often to probe the pods. The first probe comes 2 s into the bake, and a shorter bake waits for it. A duration from 1s to 10m.',
       ),
-    failures: z
-      .int()
-      .min(1)
+    failures: positiveInt()
       .max(10)
       .default(3)
       .describe('The number of consecutive failed rounds of probes after which the rollout fails.'),

@@ -1,14 +1,9 @@
 import { z } from 'zod';
+import { unvalidatedObject } from '../basic-fields.ts';
 import { durationField } from '../duration.ts';
 import { oneOf } from './gate-kind.ts';
 
-/**
- * Keeps the field as the user wrote it. The API server validates it later, when the operator
- * creates the Job.
- */
-const unvalidatedObject = () =>
-  z.looseObject({}).meta({ 'x-kubernetes-preserve-unknown-fields': true });
-
+/** The API server validates the template later, when the operator creates the Job. */
 const PodTemplate = z.object({
   metadata: unvalidatedObject().optional().describe("The pod's labels and annotations."),
   spec: unvalidatedObject().describe("The pod's spec, as in a Job."),

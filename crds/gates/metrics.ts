@@ -1,10 +1,11 @@
 /** The schema of `spec.gates.metrics`: checks of a rollout that query Prometheus or a JSON URL. */
 
 import { z } from 'zod';
+import { nonEmptyText, positiveInt, textField } from '../basic-fields.ts';
 import { decimalField } from '../decimal.ts';
 import { durationField } from '../duration.ts';
 import { address, authIn, jsonPath } from '../http.ts';
-import { objectRef, secretKeyRef } from '../names.ts';
+import { passwordRef, secretKeyRef } from '../names.ts';
 import { eitherOr, mapOf, matches, type Rule, ruled } from '../rule.ts';
 import { gateName, severalOf } from './gate-kind.ts';
 
@@ -17,11 +18,11 @@ const SecretKeyRef = z.object({
 const Header = ruled(
   z.object({
     name: ruled(
-      z.string().max(64),
+      textField(64),
       matches(/^[-A-Za-z0-9]+$/, 'name must be a valid header name, such as X-Scope-OrgID'),
     ).describe("The header's name."),
     value: ruled(
-      z.string().max(1024),
+      textField(1024),
       matches(/^[ -~]+$/, 'value must be a single line of printable ASCII'),
     )
       .optional()
@@ -40,10 +41,7 @@ const ServerAccess = z.object({
   token: SecretKeyRef.optional().describe(
     "The bearer token to send. The Secret must have a fleetreload.dev/send-to annotation set to the server's origin, such as http://prometheus.monitoring:9090.",
   ),
-  basicAuth: z
-    .object({
-      secret: objectRef('Secret').describe('A Secret with the keys username and password.'),
-    })
+  basicAuth: passwordRef
     .optional()
     .describe(
       'Basic authentication credentials, as an alternative to token. The Secret requires the same annotation.',
@@ -61,7 +59,7 @@ const ServerAccess = z.object({
   ),
 });
 
-const promQl = () => z.string().min(1).max(4096);
+const promQl = () => nonEmptyText(4096);
 
 const Prometheus = z.object({
   address: address('http://prometheus.monitoring:9090').describe(
@@ -103,7 +101,7 @@ const prometheusRules: readonly Rule<z.output<typeof Prometheus>>[] = [
 
 const Json = z.object({
   url: ruled(
-    z.string().max(4096),
+    textField(4096),
     matches(
       JSON_URL,
       'url must be an HTTP or HTTPS URL with a path, and must not contain credentials or spaces',
@@ -137,9 +135,7 @@ const MetricsGate = z.object({
   interval: durationField('interval', { from: '1s', upTo: '10m' })
     .default('15s')
     .describe('How often to run the query. A duration from 1s to 10m.'),
-  failures: z
-    .int()
-    .min(1)
+  failures: positiveInt()
     .max(10)
     .default(1)
     .describe('The number of consecutive out-of-range results after which the rollout fails.'),

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { nonEmptyText } from '../basic-fields.ts';
 import { containerName } from '../names.ts';
 import { oneOf } from './gate-kind.ts';
 
@@ -6,14 +7,14 @@ export type RefusalSpec = z.output<typeof RefusalGate>;
 export const RefusalGate = z.object({
   container: containerName('container').describe('The container whose log is read.'),
   phrases: z
-    .array(z.string().min(1).max(256))
+    .array(nonEmptyText(256))
     .min(1)
     .max(8)
     .describe(
       'The gate fails if a log line contains one of these, such as Error reloading config.',
     ),
   ignore: z
-    .array(z.string().min(1).max(256))
+    .array(nonEmptyText(256))
     .max(8)
     .optional()
     .describe('A log line does not count if it also contains one of these.'),

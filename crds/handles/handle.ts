@@ -3,6 +3,7 @@
 
 import { z } from 'zod';
 import { keysOf, type MountedKey } from '../access.ts';
+import { count, nonEmptyText, textField } from '../basic-fields.ts';
 import { commandFields } from '../command.ts';
 import { durationField, millis } from '../duration.ts';
 import { access, caNeedsHttps, certificateNeedsHttps, httpPath, jsonPath, port } from '../http.ts';
@@ -130,7 +131,7 @@ const restartTimeout = () =>
 const Restart = z.object({ timeout: restartTimeout() });
 
 const keyPattern = ruled(
-  z.string().min(1).max(253),
+  nonEmptyText(253),
   matches(
     /^[-._a-zA-Z0-9]*[*]?[-._a-zA-Z0-9]*$/,
     'each restartOn key must be a source key with at most one wildcard, such as listen.conf or listen.*',
@@ -150,7 +151,7 @@ const RestartOn = ruled(
       .describe(
         'Source keys that require a restart, such as listen.conf. Use * as a wildcard, as in listen.*.',
       ),
-    sources: setOf(z.array(z.string().max(263)).min(1).max(64))
+    sources: setOf(z.array(textField(263)).min(1).max(64))
       .optional()
       .describe(
         'Entire sources that require a restart, such as ConfigMap/web. The sidecar does not manage their volumes. Requires variables: true.',
@@ -196,9 +197,7 @@ export const Handle = ruled(
       .describe(
         'The time limit for each attempt on a pod, including the check, the reload and verification. The app may be unready for this long. A Ready pod gets at least 5m to answer the request of the handle http. Without verify, the first wave also waits this long for the app to load its files, unless the sidecar has seen the app read them. A duration from 1s to 10m.',
       ),
-    retries: z
-      .int()
-      .min(0)
+    retries: count()
       .max(10)
       .default(1)
       .describe('The number of times that a pod retries after a failed attempt.'),

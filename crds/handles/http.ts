@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { accessToWire, keysOf, METHODS } from '../access.ts';
+import { nonEmptyText, textField } from '../basic-fields.ts';
 import { access, caNeedsHttps, certificateNeedsHttps, httpPath, port } from '../http.ts';
 import { dataKey } from '../names.ts';
 import { mapOf, matches, ruled } from '../rule.ts';
@@ -9,11 +10,11 @@ const HEADER_NAME = /^[-A-Za-z0-9!#$%&'*+.^_`|~]+$/;
 
 const header = z.object({
   name: ruled(
-    z.string().min(1).max(128),
+    nonEmptyText(128),
     matches(HEADER_NAME, 'name must be a valid header name, such as X-Reload'),
   ).describe("The header's name."),
   value: ruled(
-    z.string().max(1024),
+    textField(1024),
     matches(/^[\x20-\x7e]*$/, 'value must be a single line of printable ASCII'),
   ).describe(
     "The header's value. Do not use this for secrets, because it is visible to anyone who can read the policy.",

@@ -3,6 +3,7 @@
 
 import { z } from 'zod';
 import { accessToWire, keysOf, SERVER_NAMES, signingKeys } from '../access.ts';
+import { nonEmptyText, textField } from '../basic-fields.ts';
 import { decimalField, readDecimal } from '../decimal.ts';
 import { durationField, millis } from '../duration.ts';
 import { access, fixedAuthIn, httpPath, port } from '../http.ts';
@@ -15,7 +16,7 @@ const { ca } = access;
 const auth = fixedAuthIn("the policy's").optional();
 
 const hostName = ruled(
-  z.string().min(1).max(253),
+  nonEmptyText(253),
   matches(
     /^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$/,
     'each host must be a valid hostname, such as models.example.com',
@@ -26,9 +27,7 @@ const stepSchema = (method: 'GET' | 'POST' = 'POST') =>
   z.object({
     method: z.enum(['GET', 'POST', 'PUT', 'DELETE']).default(method).describe('The HTTP method.'),
     path: httpPath('/models/{{name}}/{{version}}'),
-    body: z
-      .string()
-      .max(4096)
+    body: textField(4096)
       .optional()
       .describe('The JSON request body, such as {"name": "{{name}}", "from": "{{uri}}"}.'),
   });
@@ -71,7 +70,7 @@ const fields = z.object({
       'The key that identifies the model, with a value such as {"name": "fraud", "version": "2"}.',
     ),
   samples: z
-    .array(z.string().min(1).max(16_384))
+    .array(nonEmptyText(16_384))
     .max(8)
     .optional()
     .describe(
@@ -89,18 +88,14 @@ const fields = z.object({
     ),
   fetch: z
     .object({
-      volume: z
-        .string()
-        .min(1)
-        .max(63)
-        .describe(
-          'The pod volume that the server loads models from, such as an emptyDir. Each version is stored in a NAME-VERSION directory.',
-        ),
+      volume: nonEmptyText(63).describe(
+        'The pod volume that the server loads models from, such as an emptyDir. Each version is stored in a NAME-VERSION directory.',
+      ),
       hosts: setOf(z.array(hostName).min(1).max(16)).describe(
         'The hosts that files can be downloaded from, including redirect targets, such as models.example.com.',
       ),
       maxSize: ruled(
-        z.string().max(8),
+        textField(8),
         matches(/^[1-9][0-9]{0,4}(Mi|Gi)$/, 'maxSize must be a size such as 500Mi or 20Gi'),
       )
         .default('10Gi')
@@ -113,10 +108,7 @@ const fields = z.object({
       ),
       bucket: z
         .object({
-          region: z
-            .string()
-            .min(1)
-            .max(64)
+          region: nonEmptyText(64)
             .default('auto')
             .describe('The region, such as eu-central-1. For Google Cloud Storage, use auto.'),
           secret: objectRef('Secret').describe(
