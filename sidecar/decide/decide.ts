@@ -17,6 +17,7 @@ import {
   stay,
   type WorkResult,
   withEffects,
+  withJournal,
 } from '../state/work.ts';
 import { advance, resumeTry } from './advance.ts';
 import { failTry, leaveTry } from './go-back.ts';
@@ -56,7 +57,7 @@ export function step(state: SidecarState, event: SidecarEvent, now: number): Dec
       // reconnect.
       return state.journal.try?.step === 'receive' ? dropTry(state, null, now) : stay(state);
     case 'started':
-      return stay({ ...state, journal: { ...state.journal, booted: true } });
+      return stay(withJournal(state, { booted: true }));
     case 'bootstrapped':
       return stay(onBootstrapped(state, event.onDisk, now));
     case 'copiedLive':
@@ -88,16 +89,12 @@ function onAssign(state: SidecarState, assign: Assign, now: number): Decision {
       effects: [ack(state.journal, assign, { kind: 'refused', message, agoMs: 0, seen: epoch })],
     };
   }
-  const withNewEpoch: SidecarState = {
-    ...state,
-    next: null,
-    journal: { ...state.journal, epoch: assign.epoch },
-  };
+  const withNewEpoch = withJournal({ ...state, next: null }, { epoch: assign.epoch });
   if (currentTry === null) return beginTry(withNewEpoch, assign, now);
   if (isUntouched(currentTry)) return dropTry(withNewEpoch, assign, now);
   if (currentTry.step !== 'leave' && isSameTry(currentTry.assign, assign)) {
     const repeated = { ...currentTry, assign: { ...currentTry.assign, epoch: assign.epoch } };
-    return stay({ ...withNewEpoch, journal: { ...withNewEpoch.journal, try: repeated } });
+    return stay(withJournal(withNewEpoch, { try: repeated }));
   }
   // The step `verify` changes nothing, so it can stop at any time. Other steps must end first.
   if (currentTry.step === 'verify')
@@ -110,11 +107,7 @@ function onAssign(state: SidecarState, assign: Assign, now: number): Decision {
 
 /** Drops a try that has changed nothing, and starts the next assignment. */
 function dropTry(state: SidecarState, next: Assign | null, now: number): Decision {
-  const idle: SidecarState = {
-    ...state,
-    ticket: state.ticket + 1,
-    journal: { ...state.journal, try: null },
-  };
+  const idle = withJournal({ ...state, ticket: state.ticket + 1 }, { try: null });
   return withEffects([{ do: 'abandon' }], next === null ? stay(idle) : beginTry(idle, next, now));
 }
 
@@ -129,7 +122,7 @@ function onBootstrapped(state: SidecarState, onDisk: DiskRevision, now: number):
     firedAt: null,
     tookMs: null,
   } as const;
-  return { ...state, journal: { ...journal, good: lastGood, unsure: journal.booted } };
+  return withJournal(state, { good: lastGood, unsure: journal.booted });
 }
 
 /** The app was not told to reload the copied files, so the next assignment reloads it. */
@@ -137,7 +130,7 @@ function onCopiedLive(state: SidecarState, onDisk: DiskRevision, now: number): D
   const { journal } = state;
   const next = journal.booted
     ? { ...state, journal: withUntold(journal, onDisk) }
-    : onBootstrapped({ ...state, journal: { ...journal, good: null } }, onDisk, now);
+    : onBootstrapped(withJournal(state, { good: null }), onDisk, now);
   return { state: next, effects: [{ do: 'collect', keep: storedRevisions(next.journal) }] };
 }
 

@@ -5,7 +5,7 @@
  */
 
 import { type AppProcesses, isSameProcess, type Journal, type Process } from '../state/journal.ts';
-import { type SidecarState } from '../state/work.ts';
+import { type SidecarState, withJournal } from '../state/work.ts';
 
 /** Moves the workers that the journal knows as draining from `workers` to `draining`. */
 export function separateDraining(
@@ -24,8 +24,5 @@ export function separateDraining(
 /** After a verified reload, all earlier workers count as draining. */
 export function markDraining(state: SidecarState, before: AppProcesses | null): SidecarState {
   if (before === null) return state;
-  return {
-    ...state,
-    journal: { ...state.journal, draining: [...before.workers, ...before.draining] },
-  };
+  return withJournal(state, { draining: [...before.workers, ...before.draining] });
 }

@@ -65,8 +65,7 @@ function adopt(state: SidecarState, lastGood: LastGood, assign: Assign, now: num
       ? { ...withCurrentHandle, revision: assign.revision, proof: 'Adopted' as const }
       : withCurrentHandle;
   const journal = { ...state.journal, good: adopted };
-  const { firedAt, tookMs } =
-    adopted.attempt === assign.attempt ? adopted : { firedAt: null, tookMs: null };
+  const { firedAt, tookMs } = adopted.attempt === assign.attempt ? adopted : NOT_FIRED;
   const outcome = {
     kind: 'applied',
     proof: adopted.proof,

@@ -32,6 +32,11 @@ export type FileLocation = {
   readonly file: FileEntry;
 };
 
+/** A file's name in messages and in the ledger, such as `configmaps/web/app.conf`. */
+export function nameOf({ source, key }: Pick<FileEntry, 'source' | 'key'>): string {
+  return `${source}/${key}`;
+}
+
 /**
  * Whether the user added the sidecar to the pod's manifest by hand. Then each volume is named after
  * its only source, such as `configmaps/web`. If the webhook injected the sidecar, the volumes have
@@ -159,7 +164,7 @@ function findInvalidFile(
 }
 
 function findMissing(volumes: readonly Volume[], { files, sources }: RevisionFiles): string | null {
-  const keys = new Set(files.map(({ source, key }) => `${source}/${key}`));
+  const keys = new Set(files.map(nameOf));
   for (const volume of volumes.filter((each) => !isByHand(each))) {
     const prefix = `volume ${JSON.stringify(volume.name)}:`;
     for (const { source, items } of volume.sources.filter(({ optional }) => !optional)) {

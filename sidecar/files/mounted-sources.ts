@@ -17,7 +17,7 @@ import { findKeyError } from './layout.ts';
 import { listMountedSources } from './read-volumes.ts';
 import { discard, receive, stage } from './staging.ts';
 import { swap } from './swap.ts';
-import type { Folders } from './volume-folders.ts';
+import { type Folders, listSources } from './volume-folders.ts';
 
 /** One version of a source, in the folder `at`. */
 export type Mount = {
@@ -123,10 +123,5 @@ export function copyEdits(
     return [mount];
   });
   if (mounts.length === 0) return null;
-  return swapToMounts(folders, listAppSources(folders), mounts, inPlace, now, show);
-}
-
-/** The sources that the app mounts. */
-export function listAppSources(folders: Folders): readonly SourcePath[] {
-  return [...folders.values()].flatMap((volume) => volume.sources.map(({ source }) => source));
+  return swapToMounts(folders, listSources(folders), mounts, inPlace, now, show);
 }

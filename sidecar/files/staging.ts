@@ -30,6 +30,7 @@ import {
   type FileLocation,
   findMismatch,
   isByHand,
+  nameOf,
   parentFolders,
   type RevisionFiles,
   type Volume,
@@ -293,8 +294,4 @@ function appendPiece(openFile: OpenFile, piece: Uint8Array): void {
   if (hash.digest('hex') !== file.sha256)
     throw new Error(`${nameOf(file)} does not match its announced digest`);
   finishFile(fd, location.mode);
-}
-
-function nameOf({ source, key }: FileEntry): string {
-  return `${source}/${key}`;
 }

@@ -352,9 +352,7 @@ export function buildHello(journal: Journal, now: number, storedCaDigest: string
     sidecar: VERSION,
     epoch,
     running: running && {
-      content: running.content,
-      revision: running.revision,
-      proof: running.proof,
+      ...pickFields(running, ['content', 'revision', 'proof']),
       agoMs: msSince(running.at),
     },
     refused: refused && {

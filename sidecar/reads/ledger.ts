@@ -13,6 +13,7 @@ import {
   READ_STATES,
   type Reads,
 } from '../../lib/protocol/reads.ts';
+import { nameOf } from '../files/layout.ts';
 
 export type Ledger = {
   /** The files that are in place. */
@@ -69,10 +70,6 @@ const MAX_START_MS = 900_000;
 /** Kubernetes reports whole seconds, by another clock than the operator's. */
 const READY_SLACK_MS = 5_000;
 const MAX_LOADED_VERSIONS = 4;
-
-export function nameOf({ source, key }: Pick<FileEntry, 'source' | 'key'>): string {
-  return `${source}/${key}`;
-}
 
 /** The app may start now. */
 export function beginLedger(content: string, now: number): Ledger {

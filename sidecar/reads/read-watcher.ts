@@ -10,6 +10,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { MIN_READ_WATCH_MS, type Reads } from '../../lib/protocol/reads.ts';
 import { nullIfFails } from '../files/folder.ts';
+import { nameOf } from '../files/layout.ts';
 import { listAppPaths, swap } from '../files/swap.ts';
 import { type Folders, locateRevision } from '../files/volume-folders.ts';
 import {
@@ -29,7 +30,6 @@ import {
   type Ledger,
   listAwaited,
   loadsUntil,
-  nameOf,
   toReport,
 } from './ledger.ts';
 

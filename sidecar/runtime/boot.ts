@@ -10,10 +10,10 @@ import { errorSummary } from '../../lib/text/one-line.ts';
 import { withoutQuotes } from '../../lib/text/quote.ts';
 import type { SidecarEvent } from '../decide/decide.ts';
 import { describeMissingSource, isByHand, isRequired } from '../files/layout.ts';
-import { listAppSources, type Mount, readMount, swapToMounts } from '../files/mounted-sources.ts';
+import { type Mount, readMount, swapToMounts } from '../files/mounted-sources.ts';
 import { listMountedSources } from '../files/read-volumes.ts';
 import { areInPlace, swap } from '../files/swap.ts';
-import { type Folders, findDamage, hasFiles } from '../files/volume-folders.ts';
+import { type Folders, findDamage, hasFiles, listSources } from '../files/volume-folders.ts';
 import type { Log } from '../log/json-log.ts';
 import { type DiskRevision, EMPTY_JOURNAL, filesInPlace, type Journal } from '../state/journal.ts';
 import type { SidecarState } from '../state/work.ts';
@@ -133,7 +133,7 @@ export function bootstrap(
   // webhook mounts them all below `root`.
   const isInjected = !volumes.every(isByHand);
   const policySources = isInjected ? listMountedSources(root) : [];
-  const sources = [...new Set([...listAppSources(folders), ...policySources])];
+  const sources = [...new Set([...listSources(folders), ...policySources])];
   const mounts = sources.flatMap((source) => {
     const mount = chooseMount(source, root, live);
     if (mount !== null || !isRequired(volumes, source)) return mount ?? [];

@@ -16,6 +16,7 @@ import {
 } from '../../lib/protocol/protocol.ts';
 import { errorSummary, seconds, summaryLine } from '../../lib/text/one-line.ts';
 import { nullIfFails } from '../files/folder.ts';
+import { nameOf } from '../files/layout.ts';
 import { discard, type Receiver, receive, stage } from '../files/staging.ts';
 import { areInPlace } from '../files/swap.ts';
 import {
@@ -31,7 +32,6 @@ import { checkFiles, prepareCheck } from '../handles/exec/check-files.ts';
 import { runnerFor } from '../handles/index.ts';
 import type { HandleContext, PodContext } from '../handles/kind.ts';
 import { createQuote } from '../log/json-log.ts';
-import { nameOf } from '../reads/ledger.ts';
 import type { ReadWatcher } from '../reads/read-watcher.ts';
 import type { DiskRevision, StagedTry } from '../state/journal.ts';
 import { type Effect, failed, type Work, type WorkResult } from '../state/work.ts';

@@ -23,8 +23,6 @@ export function createHandleChecker({ context, sleep, send }: Dependencies) {
     /** Repeats the check until it passes, or another one begins. */
     async start(check: Check): Promise<void> {
       newest = check;
-      const answer = (fault: string | null) =>
-        void send({ type: 'checked', digest: check.digest, fault });
       // The loop of `handle.check` can be killed, like that of `exec`.
       const { recheckMs } = check.handle.check ? exec : runnerFor(check.handle);
       let reported: string | null | undefined;
@@ -33,7 +31,7 @@ export function createHandleChecker({ context, sleep, send }: Dependencies) {
         if (newest !== check) return;
         if (fault !== reported && (fault === null || waitedMs >= check.graceMs)) {
           reported = fault;
-          answer(fault);
+          send({ type: 'checked', digest: check.digest, fault });
         }
         const pauseMs = fault === null ? recheckMs : REPEAT_MS;
         if (pauseMs === undefined) return;

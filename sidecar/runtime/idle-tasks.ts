@@ -25,10 +25,7 @@ type KeeperOptions = {
  * applied. For example, a restarted model server must load its model again. Call `start` after each
  * ack: it sets a timer only if the handle has `keep`. `stop` cancels the current call.
  */
-export function createKeeper({ state: getState, context, log }: KeeperOptions): {
-  start(): void;
-  stop(): void;
-} {
+export function createKeeper({ state: getState, context, log }: KeeperOptions) {
   let timer: NodeJS.Timeout | undefined;
   let runningCall: AbortController | null = null;
   let lastLogged = '';
@@ -69,7 +66,7 @@ export function createKeeper({ state: getState, context, log }: KeeperOptions): 
       if (getState().journal.good?.handle !== undefined)
         timer = setInterval(() => void poll(), KEEP_INTERVAL_MS);
     },
-    stop: () => runningCall?.abort(),
+    stop: (): void => runningCall?.abort(),
   };
 }
 

@@ -5,10 +5,10 @@
 
 import type { FileEntry, Reloading } from '../../lib/protocol/protocol.ts';
 import { nullIfFails } from '../files/folder.ts';
+import { nameOf } from '../files/layout.ts';
 import { runnerFor } from '../handles/index.ts';
 import type { HandleContext } from '../handles/kind.ts';
 import { verify } from '../handles/verify.ts';
-import { nameOf } from '../reads/ledger.ts';
 import type { ReadWatcher } from '../reads/read-watcher.ts';
 import type { Work, WorkResult } from '../state/work.ts';
 

@@ -238,14 +238,10 @@ function durableTry(currentTry: Try): Try | null {
     case 'receive':
     case 'precheck':
       return null;
-    case 'verify':
-      return {
-        step: 'fire',
-        assign: currentTry.assign,
-        onDisk: currentTry.onDisk,
-        before: currentTry.before,
-        since: currentTry.since,
-      };
+    case 'verify': {
+      const { assign, onDisk, before, since } = currentTry;
+      return { step: 'fire', assign, onDisk, before, since };
+    }
     case 'precheckBack':
       return { ...currentTry, step: 'back', fired: true };
     case 'verifyBack':

@@ -148,6 +148,11 @@ export function failed(message: string, { appReached = false, absent = false } =
   return { kind: 'failed', message, appReached, ...(absent && { absent }) };
 }
 
+/** The state with these changes to its journal. */
+export function withJournal(state: SidecarState, changes: Partial<Journal>): SidecarState {
+  return { ...state, journal: { ...state.journal, ...changes } };
+}
+
 /** A decision without effects. */
 export function stay(state: SidecarState): Decision {
   return { state, effects: [] };

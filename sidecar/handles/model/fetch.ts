@@ -3,7 +3,7 @@
  * file is checked against its sha256.
  */
 
-import { createHash, type Hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import https from 'node:https';
@@ -200,22 +200,10 @@ async function download(
  * A partial file and its digest so far. `hasProgressed`: the last try received bytes. `message`:
  * the error of the last try.
  */
-type Download = {
-  readonly fd: number;
-  hash: Hash;
-  bytes: number;
-  hasProgressed: boolean;
-  message: string;
-};
+type Download = Awaited<ReturnType<typeof resumeDownload>>;
 
-async function resumeDownload(fd: number): Promise<Download> {
-  const partial: Download = {
-    fd,
-    hash: createHash('sha256'),
-    bytes: 0,
-    hasProgressed: false,
-    message: '',
-  };
+async function resumeDownload(fd: number) {
+  const partial = { fd, hash: createHash('sha256'), bytes: 0, hasProgressed: false, message: '' };
   const piece = Buffer.allocUnsafe(64 * 1024);
   const read = () => fs.readSync(fd, piece, 0, piece.length, partial.bytes);
   for (let length = read(); length > 0; length = read()) {

@@ -167,32 +167,23 @@ class ServerAbsent extends Error {}
 const PAUSE_MS = 200;
 
 /** The state that the steps of one operation share. All their requests have one deadline. */
-type Run = {
-  readonly handle: ModelHandle;
-  readonly context: HandleContext;
-  readonly server: (typeof SERVERS)[ModelHandle['server']];
-  /** The version that the pod's files name. */
-  readonly model: Model;
-  readonly id: string;
-  /** On the clock `context.now`. */
-  readonly deadline: number;
-  readonly connection: Connection;
-  /** The size of the downloaded files. Null until the step `fetch` has run. */
-  fetchedBytes: number | null;
-};
+type Run = ReturnType<typeof createRun>;
 
-function createRun(handle: ModelHandle, context: HandleContext): Run {
+function createRun(handle: ModelHandle, context: HandleContext) {
   const model = readModel(handle.key, context);
   const deadline = context.now() + context.timeoutMs;
   return {
     handle,
     context,
     server: SERVERS[handle.server],
+    /** The version that the pod's files name. */
     model,
     id: idOf(model),
+    /** On the clock `context.now`. */
     deadline,
     connection: createConnection(handle, context, deadline),
-    fetchedBytes: null,
+    /** The size of the downloaded files. Null until the step `fetch` has run. */
+    fetchedBytes: null as number | null,
   };
 }
 

@@ -254,14 +254,11 @@ const RayServe: ModelServer = {
   unload: async () => {},
 };
 
-type RayDeployment = Record<'details' | 'application' | 'deployment', Fields> & {
-  /** The version in `user_config`. Ray Serve reports the wanted config, even if it has failed. */
-  readonly version: unknown;
-  /** All replicas run the wanted config. */
-  readonly isHealthy: boolean;
-};
-
-async function fetchDeployment({ name }: Model, { send }: Connection): Promise<RayDeployment> {
+/**
+ * `version` is that in `user_config`: Ray Serve reports the wanted config, even if it has failed.
+ * `isHealthy`: all replicas run the wanted config.
+ */
+async function fetchDeployment({ name }: Model, { send }: Connection) {
   const details = record(await send(get(RAY_APPLICATIONS)));
   for (const application of Object.values(record(details['applications'])).map(record)) {
     const found = record(application['deployments'])[name];
