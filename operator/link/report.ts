@@ -104,8 +104,7 @@ export function afterAssign(report: Report, assignment: Assign, now: number): Re
   const isAlreadyAnswered = asked === null && isSettled(report, assignment);
   const isAlreadyInFlight = asked !== null && isSameTry(asked, assignment);
   if (isAlreadyAnswered || isAlreadyInFlight) return report;
-  const { content, revision, attempt } = assignment;
-  return { ...report, asked: { content, revision, attempt, at: now } };
+  return { ...report, asked: { ...tryOf(assignment), at: now } };
 }
 
 /**

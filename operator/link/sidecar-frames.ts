@@ -3,27 +3,15 @@
 import { z } from 'zod';
 import { LOGIN_FAULTS } from '../../crds/access.ts';
 import {
-  type Ack,
-  type Checked,
   type Epoch,
   type FromSidecar,
-  type GateAnswer,
-  type Hello,
   MAX_REVISION_FILES,
   OBSTACLES,
   PROOFS,
   PROTOCOL_VERSION,
-  type Reloading,
-  type Serving,
   type SourcePath,
-  type Want,
 } from '../../lib/protocol/protocol.ts';
-import {
-  MAX_REPORTED_FILES,
-  MAX_SAME_PERIODS,
-  READ_STATES,
-  type ReadsFrame,
-} from '../../lib/protocol/reads.ts';
+import { MAX_REPORTED_FILES, MAX_SAME_PERIODS, READ_STATES } from '../../lib/protocol/reads.ts';
 import { isObject, parseJson } from '../../lib/text/json.ts';
 import { escaped, escapedStart } from '../../lib/text/one-line.ts';
 import { MAX_NAMED } from './send-files.ts';
@@ -79,6 +67,7 @@ const refusalMarks = {
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
 const revision = z.string().regex(/^[-.a-z0-9]{1,253}$/);
 const attempt = z.string().regex(/^[-.a-zA-Z0-9]{1,63}$/);
+const tryFields = { content: sha256, revision, attempt };
 /** How the sidecar knows that the app has the revision. */
 const proof = z.enum(PROOFS);
 const epoch: z.ZodType<Epoch> = z.tuple([nonNegativeInt, nonNegativeInt]).readonly();
@@ -121,14 +110,12 @@ const helloSchema = z.object({
   sidecar: z.string().max(64).transform(escaped),
   epoch: epoch.nullable(),
   running: z.object({ content: sha256, revision: revision.nullable(), proof, agoMs }).nullable(),
-  refused: z
-    .object({ content: sha256, revision, attempt, message: safeText, agoMs, ...refusalMarks })
-    .nullable(),
-  trying: z.object({ content: sha256, revision, attempt }).nullable(),
+  refused: z.object({ ...tryFields, message: safeText, agoMs, ...refusalMarks }).nullable(),
+  trying: z.object(tryFields).nullable(),
   booted: z.boolean(),
   trusts: sha256.nullable(),
   reads: z.object(readsFields).optional(),
-}) satisfies z.ZodType<Hello>;
+});
 
 const wantSchema = z.object({
   type: z.literal('want'),
@@ -138,7 +125,7 @@ const wantSchema = z.object({
     z.array(nonNegativeInt).max(MAX_REVISION_FILES),
     z.literal('list'),
   ]),
-}) satisfies z.ZodType<Want>;
+});
 
 const ackSchema = z.object({
   type: z.literal('ack'),
@@ -159,24 +146,13 @@ const ackSchema = z.object({
   running: sha256.nullable(),
   firedAt: z.number().nullable(),
   tookMs: z.number().min(0).nullable(),
-}) satisfies z.ZodType<Ack>;
+});
 
-const reloadingSchema = z.object({
-  type: z.literal('reloading'),
-  content: sha256,
-  revision,
-  attempt,
-}) satisfies z.ZodType<Reloading>;
+const reloadingSchema = z.object({ type: z.literal('reloading'), ...tryFields });
 
-const servingSchema = z.object({
-  type: z.literal('serving'),
-  content: sha256,
-}) satisfies z.ZodType<Serving>;
+const servingSchema = z.object({ type: z.literal('serving'), content: sha256 });
 
-const readsSchema = z.object({
-  type: z.literal('reads'),
-  ...readsFields,
-}) satisfies z.ZodType<ReadsFrame>;
+const readsSchema = z.object({ type: z.literal('reads'), ...readsFields });
 
 const gateAnswerSchema = z.object({
   type: z.literal('answer'),
@@ -184,14 +160,15 @@ const gateAnswerSchema = z.object({
   wrong: safeText.nullable(),
   login: z.enum(LOGIN_FAULTS).optional(),
   isUnrun: mark,
-}) satisfies z.ZodType<GateAnswer>;
+});
 
 const checkedSchema = z.object({
   type: z.literal('checked'),
   digest: z.string().regex(/^[0-9a-f]{16}$/),
   fault: safeText.nullable(),
-}) satisfies z.ZodType<Checked>;
+});
 
+/** The compiler checks here that each schema matches the type of its frame. */
 const frameSchema: z.ZodType<FromSidecar> = z.compile(
   z.discriminatedUnion('type', [
     helloSchema,
