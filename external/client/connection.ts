@@ -22,14 +22,11 @@ export function toSocketAddress(
 ) {
   assertMayAsk(origin, mayAsk);
   const { protocol, hostname, port } = new URL(origin);
-  const where = {
+  return {
+    isPlain: protocol !== 'tls:',
     host: hostname.replace(/^\[|\]$/g, ''),
     port: Number(port),
     lookup: lookupOf(mayAsk),
-  };
-  return {
-    isPlain: protocol !== 'tls:',
-    ...where,
     ...tls,
     ...(servername !== '' && { servername }),
   };

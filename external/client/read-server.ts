@@ -6,8 +6,8 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
-import { keysOf } from '../../crds/access.ts';
-import { readKeys, readSecret, readSecretFor, refuseOrigin } from '../../lib/access/secret-keys.ts';
+import { keysOf, loginKeys } from '../../crds/access.ts';
+import { readKeys, readSecretFor, refuseOrigin } from '../../lib/access/secret-keys.ts';
 import { type Locate, restrictAsk, ServiceDown } from '../../lib/http/egress.ts';
 import {
   failureOf,
@@ -232,15 +232,11 @@ async function readCredentials(
   if (server.certificate !== undefined) {
     const { name } = server.certificate.secret;
     // The private key only signs the TLS handshake, and is not sent.
-    const readKey = (key: string) =>
-      readSecret(kube, namespace, { secret: { name, key } }, (it) =>
-        refuseOrigin(it, name, origin),
-      );
-    const cert = await readKey('tls.crt');
-    if (cert instanceof Problem) return noLogin(cert.message);
-    const key = await readKey('tls.key');
-    if (key instanceof Problem) return noLogin(key.message);
-    const pair = readClientCertificate(name, cert.value, key.value);
+    const keys = loginKeys({ type: 'Certificate', secret: name });
+    const found = await readKeys(kube, namespace, keys, (it) => refuseOrigin(it, name, origin));
+    if (found instanceof Problem) return noLogin(found.message);
+    const [cert = '', key = ''] = found.values;
+    const pair = readClientCertificate(name, cert, key);
     if (pair instanceof Problem) return noLogin(pair.message);
     certificate = pair;
   }

@@ -152,11 +152,8 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
         states.set(key, { lastPoll: result.lastPoll, failures, quietUntil: 0 });
         return queue.addAfter(key, 0);
       }
-      scheduleNextPoll(key, config, result, {
-        failures,
-        mayLongPoll,
-        session: hasSession ? lastPoll : null,
-      });
+      const session = hasSession ? lastPoll : null;
+      scheduleNextPoll(key, config, result, failures, mayLongPoll, session);
       logResult(config, result, failures);
       await writeStatus(config, result);
     } catch (error) {
@@ -177,15 +174,9 @@ export function createPoller({ configs, log, ...dependencies }: Options) {
     key: string,
     config: ExternalConfig,
     result: Copied | Refused,
-    {
-      failures,
-      mayLongPoll,
-      session,
-    }: {
-      readonly failures: number;
-      readonly mayLongPoll: boolean;
-      readonly session: LastPoll | null;
-    },
+    failures: number,
+    mayLongPoll: boolean,
+    session: LastPoll | null,
   ): void {
     const nextPollNotBefore = performance.now() + (result.restMs ?? 0);
     if (result.kind === 'copied') {

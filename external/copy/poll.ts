@@ -254,11 +254,7 @@ function refuseInvalidData(data: Content['data']): Refused | null {
 export const EXTERNAL_CONFIGS = { apiVersion: API_VERSION, plural: 'externalconfigs' };
 
 export function configAt(namespace: string, name: string, subresource?: 'status'): string {
-  return pathOf(EXTERNAL_CONFIGS, {
-    namespace,
-    name,
-    ...(subresource !== undefined && { subresource }),
-  });
+  return pathOf(EXTERNAL_CONFIGS, { namespace, name, subresource });
 }
 
 /** Returns the merge patch for the status after a poll, or null if the status stays the same. */

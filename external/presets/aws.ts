@@ -15,6 +15,7 @@ import {
   refused,
   type ServerAccess,
   type ServerAnswer,
+  secretKeys,
 } from './preset.ts';
 
 /**
@@ -27,10 +28,7 @@ export function awsLogin(spec: {
 }): Pick<ServerAccess, 'login' | 'role'> {
   const { secret, serviceAccount } = spec.credentials;
   return {
-    login:
-      secret === undefined
-        ? []
-        : SIGNING_KEYS.map((key) => ({ secret: { name: secret.name, key } })),
+    login: secretKeys(secret, SIGNING_KEYS),
     ...(serviceAccount !== undefined && {
       role: { serviceAccount: serviceAccount.name, region: spec.region },
     }),

@@ -178,10 +178,13 @@ export function originOf({ protocol, host }: URL): string {
   return `${protocol}//${host}`;
 }
 
+/** References to these keys of a Secret. Empty if there is no Secret. */
+export function secretKeys(secret: { readonly name: string } | undefined, keys: readonly string[]) {
+  return secret === undefined ? [] : keys.map((key) => ({ secret: { name: secret.name, key } }));
+}
+
 export function passwordKeys(login: z.output<typeof password>) {
-  return login === undefined
-    ? []
-    : ['username', 'password'].map((key) => ({ secret: { name: login.secret.name, key } }));
+  return secretKeys(login?.secret, ['username', 'password']);
 }
 
 /** The API server takes 1 MiB, with all metadata. */

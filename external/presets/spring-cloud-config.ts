@@ -13,11 +13,7 @@ export const springCloudConfig: Preset<typeof SERVERS.springCloudConfig.schema> 
   auth: spec.auth,
   request: () => {
     // The server reads (_) as the / of a branch such as release/1.
-    const parts = [
-      spec.application,
-      spec.profile,
-      ...(spec.label === undefined ? [] : [spec.label]),
-    ];
+    const parts = [spec.application, spec.profile, spec.label].filter((it) => it !== undefined);
     const path = parts.map((text) => encodeURIComponent(text.replaceAll('/', '(_)'))).join('/');
     return {
       path: `/${path}`,
