@@ -70,17 +70,13 @@ export function createComparer(baselines: Baselines) {
 
   return {
     compareRound: async (workloads: readonly Workload[], measure: Measure, signal: AbortSignal) => {
+      const round = { baselines, measure, signal, lastPods };
       const verdicts = await Promise.all(
         workloads.map(async (workload) => {
           const history = byOwner.get(workload.canary.owner) ?? { ...NO_HISTORY };
           byOwner.set(workload.canary.owner, history);
           const compare = workload.stable.length > 0 ? compareWithStable : compareWithBaseline;
-          const verdict = await compare(workload, history, {
-            baselines,
-            measure,
-            signal,
-            lastPods,
-          });
+          const verdict = await compare(workload, history, round);
           return withRevocationAdvice(verdict, history, measure);
         }),
       );

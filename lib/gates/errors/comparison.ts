@@ -80,29 +80,21 @@ export function addRound(before: Comparison, round: Round): Comparison {
   const seen = addSeen(before.seen, countSignals([...known, ...regular], sides));
   const silentIntervals = followSilence(before.silentIntervals, sides.canary, sides.stable);
   const notes = addNotes(before.notes, sides.canary, sides.stable, intervals === 0);
+  const next = { intervals: intervals + 1, seen, silentIntervals, notes };
   if (intervals === 0) {
     const empty = signals.map((signal) => ({ signal, total: sumCounts([]), intervals: 0 }));
-    return {
-      intervals: 1,
-      tests,
-      streaks: extendStreaks(empty, sides),
-      seen,
-      silentIntervals,
-      notes,
-    };
+    return { ...next, tests, streaks: extendStreaks(empty, sides) };
   }
+
   const untested = signals.filter((it) => !tests.some(({ signal }) => isSameSignal(signal, it)));
   return {
-    intervals: intervals + 1,
+    ...next,
     tests: [...tests, ...untested.map(startTest)].slice(0, MAX_TESTS).map((test) => {
       if (!applies(test.signal, sides)) return skipInterval(test);
       const counts = countSides(test.signal, sides);
       return counts === null ? test : addInterval(test, counts);
     }),
     streaks: extendStreaks(streaks, sides),
-    seen,
-    silentIntervals,
-    notes,
   };
 }
 
@@ -146,16 +138,10 @@ function chooseSources({ canary, stable, fresh = NO_SAMPLE }: Round): Sides {
   // The amount of work comes from a counter if possible: an edit may change what is logged.
   const work = findBestSource(counters, countAnswers) ?? statuses;
   const sideOf = (sample: Sample) => ({
+    ...sample,
     statuses: findTally(sample, statuses),
     timed: findTally(sample, timed),
     work: findTally(sample, work),
-    lines: sample.lines,
-    shapes: sample.shapes,
-    otherShapes: sample.otherShapes,
-    denials: sample.denials,
-    counters: sample.counters,
-    logged: sample.logged,
-    counted: sample.counted,
   });
   return { canary: sideOf(canary), stable: sideOf(stable), fresh: sideOf(fresh) };
 }

@@ -98,11 +98,8 @@ export function createPageFinder(
 
     const search: Search = { template, state: { kind: 'running' } };
     remember(policyUid, workload, search);
-    try {
-      search.state = await searchPod(context, policy, { uid, name: pod.name, ip: pod.ip }, signal);
-    } catch {
-      search.state = { kind: 'unavailable' };
-    }
+    const result = searchPod(context, policy, { uid, name: pod.name, ip: pod.ip }, signal);
+    search.state = await result.catch((): SearchState => ({ kind: 'unavailable' }));
   }
 
   function remember(policyUid: string, workload: string, search: Search): void {

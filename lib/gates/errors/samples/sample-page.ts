@@ -13,14 +13,14 @@ import { ACCESS_LOG_RANK } from './sample-log.ts';
 import { GOOD, groupStatus, SERVER_ERROR } from './statuses.ts';
 
 /**
- * - `name` is shown in verdicts, and `series` matches the metric's name on the page.
+ * - `name` is shown in verdicts. `series` matches the metric's name on the page. Default: `name`.
  * - `only` matches the labels of inbound requests, for a proxy that also counts others.
  * - `isVague`: the access log is preferred, because the metric has `4xx` instead of `404`, or may
  *   count other requests.
  */
 type Metric = {
   readonly name: string;
-  readonly series: RegExp;
+  readonly series?: RegExp;
   readonly only?: RegExp;
   readonly isVague?: true;
 };
@@ -36,33 +36,20 @@ const COUNTERS: readonly Metric[] = [
     series: /^http_server_(request_)?duration(_seconds|_milliseconds)?_count$/,
   },
   { name: 'http_server_requests', series: /^http_server_requests_(seconds_count|total)$/ },
-  { name: 'grpc_server_handled_total', series: /^grpc_server_handled_total$/ },
+  { name: 'grpc_server_handled_total' },
   { name: 'http_requests_total', series: /^(?!.*client)(\w+_)?http_requests?(_received)?_total$/ },
   {
     name: 'http_request_duration',
     series: /^(?!.*client)(\w+_)?http_requests?_duration_(seconds|milliseconds|ms)_count$/,
   },
   { name: 'django_http_responses', series: /^django_http_responses_total_by_status_total$/ },
-  { name: 'traefik_entrypoint_requests_total', series: /^traefik_entrypoint_requests_total$/ },
-  { name: 'nginx_ingress_controller_requests', series: /^nginx_ingress_controller_requests$/ },
-  {
-    name: 'haproxy_frontend_http_responses_total',
-    series: /^haproxy_frontend_http_responses_total$/,
-    isVague: true,
-  },
-  { name: 'coredns_dns_responses_total', series: /^coredns_dns_responses_total$/ },
-  {
-    name: 'istio_requests_total',
-    series: /^istio_requests_total$/,
-    only: ISTIO_INBOUND,
-  },
+  { name: 'traefik_entrypoint_requests_total' },
+  { name: 'nginx_ingress_controller_requests' },
+  { name: 'haproxy_frontend_http_responses_total', isVague: true },
+  { name: 'coredns_dns_responses_total' },
+  { name: 'istio_requests_total', only: ISTIO_INBOUND },
   { name: "Linkerd's response_total", series: /^response_total$/, only: LINKERD_INBOUND },
-  {
-    name: 'envoy_http_downstream_rq_xx',
-    series: /^envoy_http_downstream_rq_xx$/,
-    isVague: true,
-    only: ENVOY_INBOUND,
-  },
+  { name: 'envoy_http_downstream_rq_xx', isVague: true, only: ENVOY_INBOUND },
   {
     name: 'the request counter',
     series:
@@ -129,7 +116,8 @@ export function samplePage(page: string, isProbe: ProbeTest = isUsualProbe): Sam
   ) =>
     metrics.flatMap(({ name: source, series, only, isVague }, index) => {
       const rank = isVague ? ACCESS_LOG_RANK + index : index;
-      const found = byName.flatMap(([name, all]) => (series.test(name) ? all : []));
+      const isMetric = (name: string) => series?.test(name) ?? name === source;
+      const found = byName.flatMap(([name, all]) => (isMetric(name) ? all : []));
       const inbound = found.filter(({ labels }) => only?.test(labels) ?? true);
       if (inbound.length === 0) return [];
       return {

@@ -134,15 +134,14 @@ export function sumSamples(samples: readonly Sample[]): Sample {
 
 /** The logs of one pod's containers cover the same time, so that time counts once. */
 export function sumContainers(logs: readonly Sample[]): Sample {
-  const { tallies, lines, shapes, otherShapes, denials, logged } = sumSamples(logs);
+  const sum = sumSamples(logs);
+  const { tallies, lines, shapes, logged } = sum;
   const seconds = lines.seconds / Math.max(1, logs.filter((it) => it !== NO_SAMPLE).length);
   return {
-    ...NO_SAMPLE,
+    ...sum,
     tallies: tallies.map((tally) => ({ ...tally, seconds })),
     lines: { ...lines, seconds },
     shapes: shapes.seconds === 0 ? shapes : { ...shapes, seconds },
-    otherShapes,
-    denials,
     logged: { ...logged, seconds },
   };
 }

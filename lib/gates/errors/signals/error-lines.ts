@@ -51,13 +51,8 @@ export const errorsBesideAnswers: Signal = {
 
 function countLines({ lines: { source, errors, calm, seconds } }: Side): Count {
   const isLog = source === undefined;
-  return {
-    source: source ?? 'log lines at error level',
-    isLog,
-    seconds,
-    errors,
-    requests: errors + calm,
-  };
+  const tally = { source: source ?? 'log lines at error level', isLog, seconds };
+  return countIn(tally, errors, errors + calm);
 }
 
 /** An edit of the log's settings can explain only errors that are as rare as clients' mistakes. */

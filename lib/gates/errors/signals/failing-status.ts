@@ -57,12 +57,15 @@ export const allRejections: Signal = {
   verb: 'rejected',
   blamesClient: true,
   minLead: Infinity,
-  count: ({ statuses }) => {
-    const requests = countAnswers(statuses);
-    const others = (statuses.answers.get(GOOD) ?? 0) + (statuses.answers.get(SERVER_ERROR) ?? 0);
-    return countIn(statuses, requests - others, requests);
-  },
+  count: (side) => countAllExcept(side, GOOD, SERVER_ERROR),
 };
+
+/** Counts each answer as an error, unless it has one of these statuses. */
+function countAllExcept({ statuses }: Side, ...excepted: readonly string[]): Count {
+  const requests = countAnswers(statuses);
+  const others = excepted.reduce((sum, it) => sum + (statuses.answers.get(it) ?? 0), 0);
+  return countIn(statuses, requests - others, requests);
+}
 
 function countStatus(status: string): Signal['count'] {
   return ({ statuses }) =>
@@ -77,11 +80,7 @@ const MIN_SHARE_OF_STABLE = 0.15;
 const MIN_GOOD_SHARE = 0.05;
 
 function hasExtraClient(canary: Side, stable: Side): boolean {
-  const countBad = ({ statuses }: Side) => {
-    const requests = countAnswers(statuses);
-    return countIn(statuses, requests - (statuses.answers.get(GOOD) ?? 0), requests);
-  };
-  return isExtraTraffic(countBad(canary), countBad(stable));
+  return isExtraTraffic(countAllExcept(canary, GOOD), countAllExcept(stable, GOOD));
 }
 
 /**

@@ -14,7 +14,7 @@ import { hasDoubtfulWord } from '../samples/failure-words.ts';
 import { listWordsOfShape } from '../samples/log-shapes.ts';
 import { addTo, type Failures, sumValues } from '../samples/sample.ts';
 import { addsToStatuses, countExtraLines, GENERAL_SIGNAL } from './general-signal.ts';
-import type { Count, Side, Signal } from './signal-kind.ts';
+import { type Count, countIn, type Side, type Signal } from './signal-kind.ts';
 
 /** Noise has this many lines on both sides, at rates that differ by less than this factor. */
 const NOISE = { minLines: 3, factor: 4 };
@@ -103,12 +103,7 @@ function isNoise(shape: string, ...sides: readonly Failures[]): boolean {
 function countLines({ counts, others, seconds }: Failures): Count {
   const errors = sumValues(counts);
   const [mostFrequent] = [...counts].toSorted(([, a], [, b]) => b - a);
-  return {
-    source: 'log lines that say failure',
-    isLog: true,
-    seconds,
-    errors,
-    requests: errors + others,
-    ...(mostFrequent && { shape: mostFrequent[0] }),
-  };
+  const tally = { source: 'log lines that say failure', isLog: true, seconds };
+  const count = countIn(tally, errors, errors + others);
+  return mostFrequent ? { ...count, shape: mostFrequent[0] } : count;
 }
