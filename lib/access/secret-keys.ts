@@ -18,7 +18,7 @@ import { SECRETS_ADVICE } from '../workloads/pod-marks.ts';
 export const SEND_TO = 'fleetreload.dev/send-to';
 const MAX_ORIGINS = 32;
 
-type SecretKeyRef = { readonly secret: { readonly name: string; readonly key: string } };
+export type SecretKeyRef = { readonly secret: { readonly name: string; readonly key: string } };
 export type Secret = ApiFields<V1Secret, 'data'> & { readonly metadata: Metadata };
 /** The trimmed value, or why it cannot be read. */
 type ValueOrProblem = { readonly value: string } | Problem;

@@ -57,12 +57,10 @@ export type Gate = {
  */
 export type Bake = { readonly policy: ReloadPolicy; readonly measure: Measure };
 
-/** A measurement without its time. The conditional type applies `Omit` to each union member. */
-export type Outcome = Measurement extends infer Each
-  ? Each extends unknown
-    ? Omit<Each, 'at'>
-    : never
-  : never;
+/** A measurement without its time. */
+export type Outcome = WithoutTime<Measurement>;
+/** The conditional type applies `Omit` to each union member. */
+type WithoutTime<Each> = Each extends unknown ? Omit<Each, 'at'> : never;
 
 /** The clients and limits that gates use. */
 export type GateContext = {

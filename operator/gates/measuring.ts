@@ -238,12 +238,8 @@ export function keepMeasuring({ gatesOf, onNews, clock, log }: MeasuringOptions)
 }
 
 function isSameBake(a: Measure, b: Measure): boolean {
-  return (
-    a.rollout === b.rollout &&
-    a.wave === b.wave &&
-    a.since === b.since &&
-    a.candidate === b.candidate
-  );
+  const fields = ['rollout', 'wave', 'since', 'candidate'] as const;
+  return fields.every((field) => a[field] === b[field]);
 }
 
 type Rounds = ReturnType<typeof measureInRounds>;

@@ -168,10 +168,7 @@ function buildJob(spec: JobSpec, bake: Bake, canary: readonly ReachablePod[]): o
     { name: 'FLEET_RELOAD_CANARY_IPS', value: canary.map(({ ip }) => ip).join(',') },
   ];
   const podSpec = spec.template.spec;
-  const containers = {
-    ...withEnv(podSpec, 'containers', env),
-    ...withEnv(podSpec, 'initContainers', env),
-  };
+  const containers = withEnv(podSpec, env);
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
@@ -198,15 +195,13 @@ type Env = readonly { readonly name: string; readonly value: string }[];
  * Adds the variables to each container. An invalid list is left as it is, because the API server
  * gives a better error.
  */
-function withEnv(
-  spec: Readonly<Record<string, unknown>>,
-  field: 'containers' | 'initContainers',
-  env: Env,
-): object {
-  const containers = spec[field];
-  return Array.isArray(containers)
-    ? { [field]: containers.map((container: unknown) => withVariables(container, env)) }
-    : {};
+function withEnv(spec: Readonly<Record<string, unknown>>, env: Env): object {
+  const lists: Record<string, readonly unknown[]> = {};
+  for (const field of ['containers', 'initContainers']) {
+    const containers = spec[field];
+    if (Array.isArray(containers)) lists[field] = containers.map((it) => withVariables(it, env));
+  }
+  return lists;
 }
 
 /** Our variables replace the user's variables of the same name. */

@@ -4,7 +4,7 @@
  */
 
 import type { ServerAccess } from '../../../crds/gates/metrics.ts';
-import { readSecret, readSecretFor } from '../../access/secret-keys.ts';
+import { readSecret, readSecretFor, type SecretKeyRef } from '../../access/secret-keys.ts';
 import { authorization } from '../../http/auth-headers.ts';
 import { type HttpAnswer, loadCa } from '../../http/http-client.ts';
 import { describeRejection } from '../../http/login.ts';
@@ -86,21 +86,14 @@ function describeFixedRejection({ token, basicAuth }: ServerAccess, answer: Http
 }
 
 export function sendsSecret({ auth, token, basicAuth, headers = [] }: ServerAccess): boolean {
-  return (
-    auth !== undefined ||
-    token !== undefined ||
-    basicAuth !== undefined ||
-    headers.some(({ secret }) => secret !== undefined)
-  );
+  const logins = [auth, token, basicAuth, ...headers.map(({ secret }) => secret)];
+  return logins.some((it) => it !== undefined);
 }
 
 /** Builds the request headers. If a header has a `secret`, its content is appended to `value`. */
 async function readHeaders(
   { token, basicAuth, headers: wanted = [] }: ServerAccess,
-  read: (secret: {
-    readonly name: string;
-    readonly key: string;
-  }) => ReturnType<typeof readSecretFor>,
+  read: (secret: SecretKeyRef['secret']) => ReturnType<typeof readSecretFor>,
 ): Promise<Readonly<Record<string, string>> | Problem> {
   const headers: Record<string, string> = { accept: 'application/json' };
   const bearer = token ? [{ name: 'authorization', value: 'Bearer ', ...token }] : [];

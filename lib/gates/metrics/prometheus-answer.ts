@@ -25,23 +25,18 @@ export function readAnswer(answer: HttpAnswer, origin: string, mayQuoteErrors: b
   const body = answer.kind === 'answer' ? ((parseJson(answer.body) ?? null) as Body | null) : null;
   if (answer.kind !== 'answer' || !isPrometheusBody(body))
     return unknown(`${server} returned an unreadable response: ${HINT}`);
+  const quote = (text: unknown) =>
+    mayQuoteErrors && typeof text === 'string' ? `: ${firstLine(text, MAX_MESSAGE_LENGTH)}` : '';
   if (body.status === 'error') {
-    const detail =
-      mayQuoteErrors && typeof body.error === 'string'
-        ? `: ${firstLine(body.error, MAX_MESSAGE_LENGTH)}`
-        : '';
     const isRefused = answer.status === 400 || answer.status === 422;
     return isRefused
-      ? mistake(`${server} refuses the query${detail}`)
-      : unknown(`${server} cannot answer now${detail}`);
+      ? mistake(`${server} refuses the query${quote(body.error)}`)
+      : unknown(`${server} cannot answer now${quote(body.error)}`);
   }
   // A store that is down may have held all the errors, so a partial answer proves nothing.
   const warning = findWarningAboutData(body);
-  if (warning !== undefined || body.isPartial === true) {
-    const detail =
-      mayQuoteErrors && warning !== undefined ? `: ${firstLine(warning, MAX_MESSAGE_LENGTH)}` : '';
-    return unknown(`${server} returned a partial answer${detail}`);
-  }
+  if (warning !== undefined || body.isPartial === true)
+    return unknown(`${server} returned a partial answer${quote(warning)}`);
   const { resultType, result } = body.data ?? {};
   if (resultType === 'scalar') return readSamples([{ value: result }]);
   if (resultType === 'vector' && Array.isArray(result))
