@@ -61,10 +61,7 @@ export function signS3Request(
     bodyDigest,
   ].join('\n');
   const scope = [time.slice(0, 8), region, 's3', 'aws4_request'];
-  const key = scope.reduce<string | Buffer>(
-    (derivedKey, text) => hmac(derivedKey, text),
-    `AWS4${secret}`,
-  );
+  const key = scope.reduce<string | Buffer>(hmac, `AWS4${secret}`);
   const signature = hmac(
     key,
     ['AWS4-HMAC-SHA256', time, scope.join('/'), hash('sha256', canonicalRequest)].join('\n'),
@@ -115,6 +112,6 @@ export function readReceiverKeys(
 export function signWebhook(key: string, id: string, body: string, now: number) {
   const secret = key.startsWith('whsec_') ? Buffer.from(key.slice('whsec_'.length), 'base64') : key;
   const timestamp = String(Math.floor(now / 1000));
-  const mac = createHmac('sha256', secret).update(`${id}.${timestamp}.${body}`).digest('base64');
+  const mac = hmac(secret, `${id}.${timestamp}.${body}`).toString('base64');
   return { 'webhook-timestamp': timestamp, 'webhook-signature': `v1,${mac}` };
 }

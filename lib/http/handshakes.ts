@@ -17,10 +17,7 @@ export type HandshakeLimits = {
  * Identifies a connection by its peer. The socket object cannot do that, because the server may
  * only have the TLS socket that wraps it.
  */
-type Address = {
-  readonly remoteAddress?: string | undefined;
-  readonly remotePort?: number | undefined;
-};
+type Address = Partial<Pick<Socket, 'remoteAddress' | 'remotePort'>>;
 
 type Handshake = {
   readonly socket: Socket;

@@ -14,7 +14,7 @@ import {
 import { z } from 'zod';
 import { isMap, isObject } from '../text/json.ts';
 import { Problem } from '../text/problem.ts';
-import { isolateSubschemas } from './isolate-subschemas.ts';
+import { follow, isolateSubschemas } from './isolate-subschemas.ts';
 
 export type CompiledSchema = {
   readonly findErrors: (document: unknown) => readonly OutputUnit[];
@@ -305,10 +305,9 @@ function isValidPattern(pattern: string): boolean {
 }
 
 function needsStructure(root: Schema, appliedWith: CompiledSchema['appliedWith']): boolean {
-  const applying = new Set([root]);
-  for (const schema of applying) for (const it of appliedWith(schema)) applying.add(it);
-  const keywords = [...applying].flatMap((schema) => Object.keys(schema));
-  const types = [...applying].flatMap(({ type }) => type ?? []);
+  const applying = [...follow([root], appliedWith)];
+  const keywords = applying.flatMap((schema) => Object.keys(schema));
+  const types = applying.flatMap(({ type }) => type ?? []);
   if (types.includes('string')) return false;
   return types.includes('object') || keywords.some((keyword) => OF_STRUCTURE.test(keyword));
 }

@@ -29,7 +29,7 @@ export function isolateSubschemas(
 }
 
 /** The `first` schemas, and all that `next` leads to from them. */
-function follow(
+export function follow(
   first: readonly Schema[],
   next: (part: Schema) => readonly Schema[],
 ): ReadonlySet<Schema> {
