@@ -13,6 +13,7 @@ import {
 } from '../install/install.ts';
 import { type Machine, runOnThisMachine } from '../install/machine.ts';
 import { SetupError } from '../install/setup-error.ts';
+import { collectValues } from '../manifests/files.ts';
 import { done, misused, type Outcome, refused } from '../terminal/outcome.ts';
 import { offlineCommand, timeoutOption } from './command.ts';
 
@@ -35,10 +36,7 @@ const IMAGE_VALUE = /(^|,)(sidecar\.)?image\.(repository|tag|digest)=/;
 const buildOption = (flags: string, description: string) =>
   new Option(flags, description).conflicts(WITHOUT_BUILD);
 const listOption = (flags: string, description: string) =>
-  new Option(flags, description).argParser((value, earlier?: string[]) => [
-    ...(earlier ?? []),
-    value,
-  ]);
+  new Option(flags, description).argParser(collectValues);
 /** An unset variable in `--context "$CONTEXT"` must not select the current context. */
 const nameOption = (flags: string, description: string) =>
   new Option(flags, description).argParser((name) => {

@@ -3,10 +3,9 @@
  * for the webhook. A second try, or an upgrade to a blocked port, would end green.
  */
 
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { buildProbeLease, PROBE_ANSWER, PROBE_LABEL } from '../../lib/access/webhook-probe.ts';
-import type { Machine } from './machine.ts';
+import { Problem } from '../../lib/text/problem.ts';
+import { type Machine, tryKubectl, writeJson } from './machine.ts';
 import { SetupError } from './setup-error.ts';
 
 /** A new leader may need 15 s to take over the Lease. */
@@ -17,8 +16,7 @@ const REFUSED = /\(Forbidden\)|denied the request|denied request|does not suppor
 
 /** Waits until the API server reaches the webhook, and the webhook reaches the leader. */
 export async function awaitWebhook(machine: Machine, namespace: string): Promise<void> {
-  const file = join(machine.folder, 'probe.json');
-  writeFileSync(file, JSON.stringify(buildProbeLease('leader')));
+  const file = writeJson(machine, 'probe.json', buildProbeLease('leader'));
   const probe = [
     'create',
     '--dry-run=server',
@@ -28,20 +26,16 @@ export async function awaitWebhook(machine: Machine, namespace: string): Promise
   ];
   let lastError = '';
   for (let tries = 0; tries < TRIES; tries += 1) {
-    try {
-      if (machine.read('kubectl', ...probe) === PROBE_ANSWER)
-        return machine.say(
-          'Fleet Reload is ready. The next pod in a labelled namespace is protected.',
-        );
-      lastError = '';
-    } catch (error) {
-      if (!(error instanceof SetupError)) throw error;
-      if (REFUSED.test(error.message))
-        return machine.say(
-          `Fleet Reload is installed, but we could not check its webhook.\n${error.message}`,
-        );
-      lastError = `\n${error.message}`;
-    }
+    const answer = tryKubectl(machine, ...probe);
+    if (answer === PROBE_ANSWER)
+      return machine.say(
+        'Fleet Reload is ready. The next pod in a labelled namespace is protected.',
+      );
+    lastError = answer instanceof Problem ? `\n${answer.message}` : '';
+    if (REFUSED.test(lastError))
+      return machine.say(
+        `Fleet Reload is installed, but we could not check its webhook.${lastError}`,
+      );
     await machine.pause(PAUSE_MS);
   }
   throw new SetupError(

@@ -1,9 +1,7 @@
 /** The Helm values of the last install. */
 
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { RELEASE } from './chart.ts';
-import type { Machine } from './machine.ts';
+import { type Machine, writeJson } from './machine.ts';
 
 type Values = { image?: Record<string, unknown> | null; sidecar?: Values | null };
 type Revision = { readonly revision: number; readonly status: string };
@@ -22,9 +20,7 @@ export function writeInstalledValues(
   const values = readValues(machine, namespace);
   for (const image of keepsImages ? [] : [values.image, values.sidecar?.image])
     for (const key of ['repository', 'tag', 'digest']) delete image?.[key];
-  const file = join(machine.folder, 'installed.json');
-  writeFileSync(file, JSON.stringify(values));
-  return `--values=${file}`;
+  return `--values=${writeJson(machine, 'installed.json', values)}`;
 }
 
 /** The values that Helm would reuse: those of the deployed revision, or else of the last one. */

@@ -4,11 +4,12 @@
  */
 
 import { spawn, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { setTimeout } from 'node:timers/promises';
+import { Problem } from '../../lib/text/problem.ts';
 import { downloadHere } from './download.ts';
 import { SetupError } from './setup-error.ts';
 
@@ -47,6 +48,23 @@ export function withAdvice<T>(advice: string, step: () => T): T {
     return step();
   } catch (error) {
     throw error instanceof SetupError ? new SetupError(`${error.message}\n${advice}`) : error;
+  }
+}
+
+/** Writes a file into the temporary folder, and returns its path. */
+export function writeJson({ folder }: Machine, name: string, value: object): string {
+  const file = join(folder, name);
+  writeFileSync(file, JSON.stringify(value));
+  return file;
+}
+
+/** Like {@link Machine.read} for kubectl, but a command that fails gives a Problem. */
+export function tryKubectl(machine: Machine, ...args: readonly string[]): string | Problem {
+  try {
+    return machine.read('kubectl', ...args);
+  } catch (error) {
+    if (error instanceof SetupError) return new Problem(error.message);
+    throw error;
   }
 }
 

@@ -1,10 +1,9 @@
 /** The cluster of the current context, and the way in which images reach its nodes. */
 
-import { writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { ARCHITECTURES } from './assemble.ts';
-import type { Machine } from './machine.ts';
+import { type Machine, writeJson } from './machine.ts';
 import { SetupError } from './setup-error.ts';
 import { provideTool } from './tools.ts';
 
@@ -81,10 +80,10 @@ export function registryOf({ env }: Machine): Destination | null {
  * Prepends a file to KUBECONFIG that sets only `current-context`. kubectl takes that field from the
  * first file that has it, so a later `kubectl config use-context` has no effect.
  */
-function pinContext({ env, folder }: Machine, context: string): void {
-  const file = join(folder, 'context');
+function pinContext(machine: Machine, context: string): void {
+  const { env } = machine;
   const config = { apiVersion: 'v1', kind: 'Config', 'current-context': context };
-  writeFileSync(file, JSON.stringify(config));
+  const file = writeJson(machine, 'context', config);
   env['KUBECONFIG'] = file + delimiter + (env['KUBECONFIG'] || join(homedir(), '.kube/config'));
   env['HELM_KUBECONTEXT'] = context;
 }

@@ -3,13 +3,11 @@
  * an operator that cannot be pulled. And no pod of the chart uses the sidecar's image.
  */
 
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { V1ContainerState, V1Pod, V1PodSpec } from '@kubernetes/client-node';
 import { Problem } from '../../lib/text/problem.ts';
 import { IMAGE_NAMES, type ImageName } from './assemble.ts';
 import { RELEASE } from './chart.ts';
-import type { Machine } from './machine.ts';
+import { type Machine, tryKubectl, writeJson } from './machine.ts';
 import { SetupError } from './setup-error.ts';
 import type { Destination } from './target.ts';
 
@@ -39,14 +37,7 @@ type Failure = { readonly cause: 'login' | 'load' | 'pull' | 'start'; readonly m
 /** Throws if a node cannot pull or start an image. Returns a Problem if we could not find out. */
 export async function tryImages(machine: Machine, trial: Trial): Promise<Problem | null> {
   const { namespace } = trial;
-  const kubectl: Kubectl = (...args) => {
-    try {
-      return machine.read('kubectl', ...args, `--namespace=${namespace}`);
-    } catch (error) {
-      if (error instanceof SetupError) return new Problem(error.message);
-      throw error;
-    }
-  };
+  const kubectl: Kubectl = (...args) => tryKubectl(machine, ...args, `--namespace=${namespace}`);
   machine.say('Trying both images on a node.');
   if (kubectl('get', 'namespace', namespace, '--ignore-not-found', '--output=name') === '') {
     kubectl('create', 'namespace', namespace);
@@ -105,8 +96,7 @@ async function runPod(
   pod: V1Pod,
   trial: Trial,
 ): Promise<Failure | Problem | null> {
-  const file = join(machine.folder, 'trial-pod.json');
-  writeFileSync(file, JSON.stringify(pod));
+  const file = writeJson(machine, 'trial-pod.json', pod);
   // A quota or an admission rule may refuse the pod.
   const name = kubectl('create', `--filename=${file}`, '--output=name');
   if (name instanceof Problem) return name;
