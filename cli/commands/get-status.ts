@@ -45,8 +45,9 @@ import {
   type Format,
   joinLines,
   outputOption,
+  type Row,
+  renderRows,
   renderStructured,
-  renderTable,
   renderTree,
 } from '../show/screen.ts';
 import { done, Misuse, misused, type Outcome, toProblem } from '../terminal/outcome.ts';
@@ -62,14 +63,17 @@ import { listVisiblePolicies, namesChange, showChange } from './shared-change.ts
 type ListOptions = { readonly allNamespaces?: boolean; readonly output?: Format };
 const LIST_OPTIONS = [new Option('-A, --all-namespaces', 'include all namespaces'), outputOption()];
 
+function isTable(output: Format | undefined): boolean {
+  return output === undefined || output === 'wide';
+}
+
 /** Says first that we are off, frozen or without a leader. JSON and YAML stay valid. */
 function withServiceState<O extends GetOptions>(run: (call: ClusterCall<O>) => Promise<Outcome>) {
   return async (call: ClusterCall<O>): Promise<Outcome> => {
     const { allNamespaces: everywhere, output } = call.options;
     const notices = await describeServiceState(call.cluster, { everywhere });
-    const isText = output === undefined || output === 'wide';
-    if (notices.length > 0)
-      call.print(isText ? done(`${notices.join('')}\n`) : done('', notices.join('').trimEnd()));
+    const text = notices.join('');
+    if (text !== '') call.print(isTable(output) ? done(`${text}\n`) : done('', text.trimEnd()));
     return await run(call);
   };
 }
@@ -79,10 +83,10 @@ async function listInCluster(call: ClusterCall<ListOptions>): Promise<Outcome> {
   const { allNamespaces: everywhere = false, output } = call.options;
   const wide = output === 'wide';
   // A program that reads JSON or YAML would take a partial list for the whole.
-  const showsChanges = everywhere && (output === undefined || wide);
+  const showsChanges = everywhere && isTable(output);
   const policies = await (showsChanges
     ? listVisiblePolicies(call)
-    : listPolicies(cluster, { everywhere, isWhole: output !== undefined && !wide }));
+    : listPolicies(cluster, { everywhere, isWhole: !isTable(output) }));
   const text = renderStructured(asList(policies), output);
   if (text !== null) return done(text);
   if (policies.length > 0) {
@@ -101,21 +105,15 @@ async function listInCluster(call: ClusterCall<ListOptions>): Promise<Outcome> {
 const FIRST_TABLE_MS = 2000;
 
 /** `listInCluster` for several contexts of the kubeconfig. */
-async function listInContexts({
-  clusters,
-  options,
-  print,
-}: ContextsCall<ListOptions>): Promise<Outcome> {
+async function listInContexts(call: ContextsCall<ListOptions>): Promise<Outcome> {
+  const { clusters, options, print } = call;
   const { allNamespaces: everywhere = false, output } = options;
   const arrived = new Set<ContextPolicies>();
-  const reads = clusters.map((cluster) =>
-    listPoliciesIn(cluster, everywhere, output !== undefined && output !== 'wide').then(
-      (policies) => {
-        arrived.add(policies);
-        return policies;
-      },
-    ),
-  );
+  const reads = clusters.map(async (cluster) => {
+    const policies = await listPoliciesIn(cluster, everywhere, !isTable(output));
+    arrived.add(policies);
+    return policies;
+  });
   const table = (contexts: readonly ContextPolicies[]) =>
     contexts.length === 0
       ? ''
@@ -124,7 +122,7 @@ async function listInContexts({
   const early = clusters.flatMap(({ context }) =>
     [...arrived].filter((it) => it.context === context),
   );
-  if (output === undefined || output === 'wide') print(done(table(early)));
+  if (isTable(output)) print(done(table(early)));
   const contexts = await Promise.all(reads);
   const stdout =
     renderStructured({ contexts }, output) ?? table(contexts.filter((it) => !early.includes(it)));
@@ -247,32 +245,35 @@ function showProtection(
 
   const hasFleet = rows.some(({ fleet }) => fleet !== undefined);
   const hidden = [...hiddenColumns, ...(hasFleet ? [] : ['FLEET', 'STAGE'])];
-  const render = (heads: readonly string[], cells: readonly (readonly string[])[]) => {
-    const shown = (row: readonly string[]) =>
-      row.filter((_, i) => !hidden.includes(heads[i] ?? ''));
-    return cells.length === 0 ? [] : [renderTable(shown(heads), cells.map(shown)).trimEnd()];
-  };
-  const workloads = rows.map((row) => [
-    row.namespace,
-    row.workload,
-    row.policies.join(),
-    row.fleet?.[0]?.name ?? '',
-    row.fleet?.[0]?.stage ?? '',
-    row.isJob ? 'no' : `${row.protectedPods}/${row.pods}`,
-    row.isExamined ? row.judgedBy.join(', ') || 'nothing' : 'unknown',
-    sayGaps(row),
-  ]);
+  const render = (table: readonly Row[]) =>
+    table.length === 0 ? [] : [renderRows(table, hidden).trimEnd()];
+  const workloads = rows.map((row) => ({
+    NAMESPACE: row.namespace,
+    WORKLOAD: row.workload,
+    POLICY: row.policies.join(),
+    FLEET: row.fleet?.[0]?.name ?? '',
+    STAGE: row.fleet?.[0]?.stage ?? '',
+    PROTECTED: row.isJob ? 'no' : `${row.protectedPods}/${row.pods}`,
+    'JUDGED BY': row.isExamined ? row.judgedBy.join(', ') || 'nothing' : 'unknown',
+    GAP: sayGaps(row),
+  }));
   const sources = rows.flatMap(({ namespace, workload, deliveries }) =>
-    deliveries.map(({ source, delivery, why }) => [
-      namespace,
-      workload,
-      source,
-      delivery === 'Live' ? 'Live (unprotected)' : delivery,
-      why,
-    ]),
+    deliveries.map(({ source, delivery, why }) => ({
+      NAMESPACE: namespace,
+      WORKLOAD: workload,
+      SOURCE: source,
+      DELIVERY: delivery === 'Live' ? 'Live (unprotected)' : delivery,
+      WHY: why,
+    })),
   );
   const keys = rows.flatMap(({ namespace, workload, arrivals = [] }) =>
-    arrivals.map(({ kind, name, key, how }) => [namespace, workload, `${kind}/${name}`, key, how]),
+    arrivals.map(({ kind, name, key, how }) => ({
+      NAMESPACE: namespace,
+      WORKLOAD: workload,
+      SOURCE: `${kind}/${name}`,
+      KEY: key,
+      'LAST EDIT': how,
+    })),
   );
   // "The label" is `fleetreload.dev/protect=true` on the Namespace.
   const isPreview = rows.some(needsLabel);
@@ -281,12 +282,7 @@ function showProtection(
     [
       ...renderProblems(rows),
       ...renderFleetChanges(rows.filter(({ problem }) => problem === null)),
-      ...render(
-        ['NAMESPACE', 'WORKLOAD', 'POLICY', 'FLEET', 'STAGE', 'PROTECTED', 'JUDGED BY', 'GAP'],
-        workloads,
-      ),
-      ...render(['NAMESPACE', 'WORKLOAD', 'SOURCE', 'DELIVERY', 'WHY'], sources),
-      ...render(['NAMESPACE', 'WORKLOAD', 'SOURCE', 'KEY', 'LAST EDIT'], keys),
+      ...[workloads, sources, keys].flatMap(render),
       ...(isPreview
         ? ['For a workload without a policy, this shows what the label would do.']
         : []),

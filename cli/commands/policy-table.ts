@@ -38,41 +38,33 @@ export function renderContexts(
   return renderTable(['CONTEXT', 'CHANGE', ...heads], rows);
 }
 
-function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: TableOptions) {
-  const heads = [
-    'NAME',
-    'PHASE',
-    'REASON',
-    'STABLE',
-    'CANDIDATE',
-    'WAVE',
-    'UP-TO-DATE',
-    'PROTECTED',
-    'AGE',
-  ];
-  const rows = policies.map(({ metadata, spec, status = {} }) => {
-    const { phase = '', stableRevision = '', candidateRevision = '', wave, pods } = status;
-    const ready = status.conditions?.find(({ type }) => type === 'Ready');
-    return [
-      ...(everywhere ? [metadata.namespace] : []),
-      metadata.name,
-      phase,
-      ready?.reason ?? '',
-      stableRevision,
-      candidateRevision,
-      candidateRevision && wave ? `${wave}/${spec.waves.length}` : '',
-      pods?.upToDate === undefined ? '' : `${pods.upToDate}/${pods.total}`,
-      pods?.protected === undefined ? '' : `${pods.protected}/${pods.total}`,
-      metadata.creationTimestamp
-        ? formatDuration(now - Date.parse(metadata.creationTimestamp))
-        : '',
-      ...(wide ? [status.message ?? ''] : []),
-    ];
-  });
-  return {
-    heads: [...(everywhere ? ['NAMESPACE'] : []), ...heads, ...(wide ? ['MESSAGE'] : [])],
-    rows,
+/** Each function gives the cell of one policy. */
+const COLUMNS: Readonly<Record<string, (policy: ReloadPolicy, now: number) => string | undefined>> =
+  {
+    NAMESPACE: ({ metadata }) => metadata.namespace,
+    NAME: ({ metadata }) => metadata.name,
+    PHASE: ({ status }) => status?.phase,
+    REASON: ({ status }) => status?.conditions?.find(({ type }) => type === 'Ready')?.reason,
+    STABLE: ({ status }) => status?.stableRevision,
+    CANDIDATE: ({ status }) => status?.candidateRevision,
+    WAVE: ({ spec, status }) =>
+      status?.candidateRevision && status.wave ? `${status.wave}/${spec.waves.length}` : '',
+    'UP-TO-DATE': ({ status }) => sayShare(status?.pods?.upToDate, status?.pods?.total),
+    PROTECTED: ({ status }) => sayShare(status?.pods?.protected, status?.pods?.total),
+    AGE: ({ metadata: { creationTimestamp } }, now) =>
+      creationTimestamp && formatDuration(now - Date.parse(creationTimestamp)),
+    MESSAGE: ({ status }) => status?.message,
   };
+
+function sayShare(count: number | undefined, total: number | undefined): string {
+  return count === undefined ? '' : `${count}/${total}`;
+}
+
+function tableOf(policies: readonly ReloadPolicy[], { everywhere, wide, now }: TableOptions) {
+  const hidden = [...(everywhere ? [] : ['NAMESPACE']), ...(wide ? [] : ['MESSAGE'])];
+  const heads = Object.keys(COLUMNS).filter((head) => !hidden.includes(head));
+  const rows = policies.map((policy) => heads.map((head) => COLUMNS[head]?.(policy, now) ?? ''));
+  return { heads, rows };
 }
 
 /**

@@ -8,7 +8,7 @@ import { explain, explainPast, sayExplanation } from '../../lib/policy/explain.t
 import { describeOrigin } from '../../lib/policy/prose.ts';
 import { shortenDigests } from '../../lib/text/cut.ts';
 import { oneLine } from '../../lib/text/one-line.ts';
-import { formatDuration, renderTable } from './screen.ts';
+import { formatDuration, type Row, renderRows, renderTable } from './screen.ts';
 
 /**
  * Renders one line for each rollout, newest first. For an open rollout, `TOOK` is the time so far.
@@ -18,7 +18,7 @@ export function renderRollouts(
   reloads: readonly Reload[],
   { wide, now }: { readonly wide: boolean; readonly now: number },
 ): string {
-  const rows = reloads.toReversed().map((reload) => {
+  const rows = reloads.toReversed().map((reload): Row => {
     const { metadata, spec, status = {} } = reload;
     const { outcome = 'under way', completionTime } = status;
     const startedAt = Date.parse(status.startTime ?? metadata.creationTimestamp ?? '');
@@ -39,15 +39,10 @@ export function renderRollouts(
       MANAGER: spec.changedBy ?? '',
       WHY: summary ? `${summary}: ${reason}` : reason,
       ...(wide && { FROM: spec.from ?? '', MESSAGE: sayExplanation(result, Infinity) }),
-    } as Readonly<Record<string, string>>;
+    };
   });
-  const isShown = (head: string) =>
-    (head !== 'HELM' && head !== 'CHANGE') || rows.some((row) => row[head] !== '');
-  const heads = Object.keys(rows[0] ?? {}).filter(isShown);
-  return renderTable(
-    heads,
-    rows.map((row) => heads.map((head) => row[head] ?? '')),
-  );
+  const hidden = ['HELM', 'CHANGE'].filter((head) => rows.every((row) => row[head] === ''));
+  return renderRows(rows, hidden);
 }
 
 /** An edit that has failed its preflight starts no rollout, so the table has no line for it. */

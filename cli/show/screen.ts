@@ -94,6 +94,16 @@ export function renderTable(
   return joinLines(cells.map((row) => renderRow(row).trimEnd()));
 }
 
+/** The cells of a row, by the heads of their columns. */
+export type Row = Readonly<Record<string, string>>;
+
+/** Like {@link renderTable}, with the heads of the first row. `hidden` columns are left out. */
+export function renderRows(rows: readonly Row[], hidden: readonly string[]): string {
+  const heads = Object.keys(rows[0] ?? {}).filter((head) => !hidden.includes(head));
+  const cells = rows.map((row) => heads.map((head) => row[head] ?? ''));
+  return renderTable(heads, cells);
+}
+
 export { duration as formatDuration } from '../dashboard/page/words.mjs';
 
 /** A part of a line: plain text, or [colour, text]. */
