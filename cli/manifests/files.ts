@@ -127,6 +127,14 @@ export function collectValues(
   return [...(before ?? []), value];
 }
 
+/** The fields that we read before an object from a file is validated. */
+export type Manifest = {
+  readonly apiVersion?: string;
+  readonly kind: string;
+  readonly metadata?: { readonly name?: string };
+  readonly spec?: unknown;
+};
+
 /** An object from a file. `location` is such as `web.yaml, document 2, item 1`. */
 export type LocatedObject = { readonly location: string; readonly value: unknown };
 
@@ -235,11 +243,7 @@ type ParsedPolicy = { readonly policy: ReloadPolicy | null; readonly problems: r
 
 /** Parses and validates a policy from a file. Returns null for any other kind. */
 export function parsePolicy(object: unknown): ParsedPolicy | null {
-  const { kind, metadata, spec } = (object ?? {}) as {
-    kind?: unknown;
-    metadata?: { name?: string };
-    spec?: unknown;
-  };
+  const { kind, metadata, spec } = (object ?? {}) as Partial<Manifest>;
   if (kind !== 'ReloadPolicy') return null;
   const name = metadata?.name ?? '';
   // The schema requires metadata that only the API server sets, so placeholders stand in for it.
@@ -260,15 +264,6 @@ export function parsePolicy(object: unknown): ParsedPolicy | null {
     policy: data,
     problems: problems.map((it) => `ReloadPolicy ${name || 'without a name'}: ${it}`),
   };
-}
-
-/** The policies among the objects. Throws `Misuse` if the schema rejects one. */
-export function parsePolicies(objects: readonly unknown[]): readonly ReloadPolicy[] {
-  return objects.flatMap((object) => {
-    const parsed = parsePolicy(object);
-    if (parsed?.policy === null) throw new Misuse(parsed.problems.join('\n'));
-    return parsed?.policy ?? [];
-  });
 }
 
 /** A missing field is usually a typo, so the message lists the fields that exist. */

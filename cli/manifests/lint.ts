@@ -84,6 +84,8 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
   const checkEachClass = (check: (it: (typeof classes)[number]) => readonly string[]) =>
     classes.flatMap((it) => check(it).map((message) => `${it.label}: ${message}`));
 
+  const checkEachTemplate = (check: TemplateCheck) =>
+    templates.flatMap((it) => check(it, policiesOf(it)).map((text) => `${it.location}: ${text}`));
   const mistakes = [
     ...parsedPolicies.flatMap((it) => it.problems.map((message) => `${it.location}: ${message}`)),
     ...others.flatMap((it) => it.problems.map((message) => `${it.label}: ${message}`)),
@@ -98,11 +100,7 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
       ...(templatesOf(policy).length > 0 ? [] : selectorMistakes(policy, templates)),
       ...sourceMistakes(policy, sources),
     ]),
-    ...templates.flatMap((it) =>
-      templateMistakes(it, policiesOf(it)).map(
-        (message) => `${it.location}: ${it.owner.key} ${message}`,
-      ),
-    ),
+    ...checkEachTemplate(templateMistakes),
   ];
   if (mistakes.length > 0) return refused([...mistakes, ...fileWarnings]);
   const writtenSchemaAt = indexWrittenSchemas(files);
@@ -131,11 +129,11 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     ...policyWarnings,
     ...classWarnings,
     ...findLiveSources(previews),
-    ...templates.flatMap((it) => findLeftOutConfig(it, policiesOf(it))),
+    ...checkEachTemplate(findLeftOutConfig),
   ];
-  const notes = templates.flatMap((it) => [
-    ...noteRootSidecar(it, policiesOf(it)),
-    ...noteChecksums(it, policiesOf(it), previews),
+  const notes = checkEachTemplate((template, selecting) => [
+    ...noteRootSidecar(template, selecting),
+    ...noteChecksums(template, selecting, previews),
   ]);
   const summary = `${countObjects(policies.length, others)}: ${countWarnings(warnings)}`;
   return {
@@ -143,6 +141,9 @@ export function lintFiles(files: readonly ManifestFile[]): Outcome {
     exitCode: warnings.length > 0 ? 3 : 0,
   };
 }
+
+/** Checks a pod template against the policies that select it. */
+type TemplateCheck = (it: PodTemplateRef, selecting: readonly ReloadPolicy[]) => readonly string[];
 
 /** Adds the error of an invalid file to `problems`, so that all such files are reported. */
 function parseOrReport(
@@ -176,7 +177,7 @@ function noteUnchecked(objects: readonly LocatedObject[]): readonly string[] {
 
 /** This is no warning: only the image knows its user, and for a root image all is well. */
 function noteRootSidecar(
-  { pod, owner, location }: PodTemplateRef & { readonly location: string },
+  { pod, owner }: PodTemplateRef,
   selectingPolicies: readonly ReloadPolicy[],
 ): readonly string[] {
   const signalling = selectingPolicies.filter(({ spec }) => signalTarget(spec.handle) !== null);
@@ -188,13 +189,13 @@ function noteRootSidecar(
   );
   if (!addsRoot || namesRoot(pod)) return [];
   return [
-    `${location}: ${owner.key} names no user, so its sidecar would run as root. If the image has another user, set runAsUser in the pod's securityContext`,
+    `${owner.key} names no user, so its sidecar would run as root. If the image has another user, set runAsUser in the pod's securityContext`,
   ];
 }
 
 /** This is no warning: such an edit still arrives in waves, and the restart may be intended. */
 function noteChecksums(
-  { pod, owner, location }: PodTemplateRef & { readonly location: string },
+  { pod, owner }: PodTemplateRef,
   selectingPolicies: readonly ReloadPolicy[],
   previews: Previews,
 ): readonly string[] {
@@ -207,7 +208,7 @@ function noteChecksums(
     return preview?.sources ?? readDeliveries(policy);
   });
   const notes = new Set(deliveries.flatMap((it) => warnOfChecksums(pod, it)));
-  return [...notes].map((note) => `${location}: ${owner.key}: ${note}`);
+  return [...notes].map((note) => `${owner.key}: ${note}`);
 }
 
 function findTemplates(objects: readonly LocatedObject[]) {
@@ -296,13 +297,11 @@ function findLiveSources(written: Previews): readonly string[] {
 
 /** Several policies may share the config of one pod. */
 function findLeftOutConfig(
-  template: PodTemplateRef & { readonly location: string },
+  { pod, owner }: PodTemplateRef,
   selectingPolicies: readonly ReloadPolicy[],
 ): readonly string[] {
   const enforcing = selectingPolicies.filter((it) => !takesNoPods(it));
-  return findUnlistedSources(template.pod, enforcing).map(
-    (warning) => `${template.location}: ${template.owner.key}: ${warning}`,
-  );
+  return findUnlistedSources(pod, enforcing).map((warning) => `${owner.key}: ${warning}`);
 }
 
 function findMissingProbes(templates: readonly PodTemplateRef[]): readonly string[] {
@@ -372,22 +371,16 @@ function selectorMistakes(
 }
 
 function templateMistakes(
-  template: PodTemplateRef,
+  { pod, owner }: PodTemplateRef,
   selectingPolicies: readonly ReloadPolicy[],
 ): readonly string[] {
   if (selectingPolicies.length === 0) return [];
   const replacing = selectingPolicies.filter(mayReplacePods).map(({ metadata }) => metadata.name);
-  const refusals = injectEach(
-    template.pod,
-    selectingPolicies,
-    DRY_RUN_INJECTION,
-    template.owner,
-  ).flatMap((it) =>
-    it.kind === 'refused' ? [`is refused by policy ${it.policy}: ${it.message}`] : [],
+  const refusals = injectEach(pod, selectingPolicies, DRY_RUN_INJECTION, owner).flatMap((it) =>
+    it.kind === 'refused' ? `${owner.key} is refused by policy ${it.policy}: ${it.message}` : [],
   );
-  return replacing.length > 1
-    ? [`is restarted by ${replacing.join(' and ')}: only the oldest of them does it`, ...refusals]
-    : refusals;
+  const rivalry = `${owner.key} is restarted by ${replacing.join(' and ')}: only the oldest of them does it`;
+  return replacing.length > 1 ? [rivalry, ...refusals] : refusals;
 }
 
 /** Finds which policy selects which pod template. */

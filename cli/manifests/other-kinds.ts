@@ -5,14 +5,7 @@ import { API_VERSION } from '../../crds/kind.ts';
 import { checkExpressions } from '../../crds/re2.ts';
 import { reloadClassKind } from '../../crds/reload-policy.ts';
 import { reloadRequestKind } from '../../crds/reload-request.ts';
-import { describeIssue, type LocatedObject, unknownFields } from './files.ts';
-
-type Manifest = {
-  readonly apiVersion?: string;
-  readonly kind: string;
-  readonly metadata?: { readonly name?: string };
-  readonly spec?: unknown;
-};
+import { describeIssue, type LocatedObject, type Manifest, unknownFields } from './files.ts';
 
 const OTHER_KINDS = [reloadClassKind, reloadRequestKind];
 

@@ -10,7 +10,8 @@ import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import { type ClassLookup, inherit, splitOwnSpec } from '../../lib/policy/read-policy.ts';
 import { WORKLOADS } from '../../lib/workloads/workloads.ts';
 import { type NamedWorkload, withReferredTemplate } from '../cluster/workloads.ts';
-import { findPodTemplate, parsePolicies, sameNamespace } from './files.ts';
+import { Misuse } from '../terminal/outcome.ts';
+import { findPodTemplate, parsePolicy, sameNamespace } from './files.ts';
 import { valueAt } from './object-faults.ts';
 import { type AnyObject, collectInput, type Surroundings } from './surroundings.ts';
 
@@ -26,12 +27,13 @@ export function readWrittenPolicies(
   objects: readonly unknown[],
   classOf: ClassLookup,
 ): readonly WrittenPolicy[] {
-  return objects.flatMap((object) =>
-    parsePolicies([object]).map((parsed) => {
-      const { spec } = inherit(splitOwnSpec(parsed.spec, valueAt(object, ['spec'])), classOf);
-      return { policy: { ...parsed, spec }, hasNoHandle: lacksHandle(object) };
-    }),
-  );
+  return objects.flatMap((object) => {
+    const parsed = parsePolicy(object);
+    if (parsed === null) return [];
+    if (parsed.policy === null) throw new Misuse(parsed.problems.join('\n'));
+    const { spec } = inherit(splitOwnSpec(parsed.policy.spec, valueAt(object, ['spec'])), classOf);
+    return { policy: { ...parsed.policy, spec }, hasNoHandle: lacksHandle(object) };
+  });
 }
 
 export function lacksHandle(policyManifest: unknown): boolean {

@@ -32,6 +32,7 @@ import {
   type FileOptions,
   hasMetadata,
   type LocatedObject,
+  type Manifest,
   parseObjects,
   parsePolicy,
   readFiles,
@@ -88,20 +89,14 @@ export async function readProposal(cluster: Cluster, args: ProposalArguments): P
     throw new Misuse(
       `${policyInFile.metadata.name} is in the namespace ${policyNamespace}, but --namespace is ${namespace}`,
     );
-  const policyInCluster = await findPolicy(
-    { ...cluster, namespace: policyNamespace },
-    policyInFile.metadata.name,
-  );
+  const inNamespace = { ...cluster, namespace: policyNamespace };
+  const policyInCluster = await findPolicy(inNamespace, policyInFile.metadata.name);
   const policy = asAdmitted(policyInFile, policyNamespace, policyInCluster);
   const edits = [
     ...pickSourceEdits(objects, policy),
     ...requireSourceEdits(readObjects(editedFiles), policy),
   ];
-  const deliveries = await previewDeliveries(
-    { ...cluster, namespace: policyNamespace },
-    policy,
-    objects,
-  );
+  const deliveries = await previewDeliveries(inNamespace, policy, objects);
   return { policy, policyInCluster, edits, deliveries };
 }
 
@@ -138,7 +133,7 @@ async function policiesAmong(
     if (problems.length > 0)
       throw new Misuse(problems.map((it) => `${location}: ${it}`).join('\n'));
     if (policy === null) return [];
-    const own = splitOwnSpec(policy.spec, (value as { readonly spec: unknown }).spec);
+    const own = splitOwnSpec(policy.spec, (value as Manifest).spec);
     const classOf = await readClasses(cluster, [policy]);
     const { spec, classFault } = inherit(own, classOf);
     const isHidden = classOf(spec.className ?? '') === HIDDEN_CLASS;
@@ -217,10 +212,10 @@ function requireSourceEdits(
   return objects.flatMap((located) => {
     const edit = parseEdit(located, policy);
     if (edit) return edit;
-    const { kind, metadata } = located.value as { kind?: string; metadata?: { name?: string } };
+    const { kind, metadata } = located.value as Manifest;
     const sources = sourcesOfPolicy(policy).map((source) => `${source.kind} ${source.name}`);
     throw new Misuse(
-      `${located.location}: ${kind ?? 'an object'} ${metadata?.name ?? 'without a name'} is not a source of ${policy.metadata.name}, which has ${sources.join(', ')}`,
+      `${located.location}: ${kind} ${metadata?.name ?? 'without a name'} is not a source of ${policy.metadata.name}, which has ${sources.join(', ')}`,
     );
   });
 }
@@ -230,15 +225,13 @@ function requireSourceEdits(
  * malformed.
  */
 function parseEdit({ location, value }: LocatedObject, policy: ReloadPolicy): EditedSource | null {
-  const { kind, metadata } = (value ?? {}) as { kind?: unknown; metadata?: { name?: unknown } };
+  const { kind, metadata } = value as Manifest;
   const name = String(metadata?.name);
   if (!sourcesOfPolicy(policy).some((source) => isSource(source, kind, name))) return null;
   const { data, error } = EditedSource.safeParse(value);
   if (data) return data;
   const [issue] = error.issues;
-  throw new Misuse(
-    `${location}: ${String(kind)} ${name}: ${issue?.path.join('.')}: ${issue?.message}`,
-  );
+  throw new Misuse(`${location}: ${kind} ${name}: ${issue?.path.join('.')}: ${issue?.message}`);
 }
 
 /** Kustomize adds a hash of the content to the name, so that hash is ignored. */
