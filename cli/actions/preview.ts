@@ -33,7 +33,7 @@ import {
 
 type ActionName = 'approve' | 'pause' | 'resume' | 'promote' | 'abort' | 'retry' | 'undo';
 
-type ActionPreview = {
+export type ActionPreview = {
   /** The command line, without `--reason`. */
   readonly args: readonly string[];
   readonly effect: string;

@@ -10,6 +10,7 @@ import { hasReason, hasRefusedEdit, hasUnfinishedEdit } from '../../lib/inject/c
 import {
   type Kube,
   type KubeObject,
+  LEASES,
   NAMESPACES,
   PODS,
   POLICIES,
@@ -25,10 +26,10 @@ import { hasUsersSafeToEvict } from '../../lib/workloads/pod-config.ts';
 import { DETACHED_PREFIX, SAFE_TO_EVICT, TEMPLATE_HASH } from '../../lib/workloads/pod-marks.ts';
 import { type Referring, referencesIn } from '../../lib/workloads/pod-spec.ts';
 import { BOUND_LABEL, REPLICA_SETS, removeBound } from '../../lib/workloads/replica-sets.ts';
-import { type RawTemplate, stripTemplate } from '../../lib/workloads/templates.ts';
+import { stripTemplate } from '../../lib/workloads/templates.ts';
 import { BUILT_IN_WORKLOADS } from '../../lib/workloads/workloads.ts';
-import { listAll, MANAGER, waitUntil, withLeanMetadata } from '../cluster/cluster.ts';
-import { CHART_LABEL, CRDS, DEPLOYMENTS, LEASES, WEBHOOKS } from '../cluster/operators.ts';
+import { listAll, patchMetadata, waitUntil, withLeanMetadata } from '../cluster/cluster.ts';
+import { CHART_LABEL, CRDS, DEPLOYMENTS, WEBHOOKS } from '../cluster/operators.ts';
 import { hasUnseenWrite } from '../cluster/progress.ts';
 import { describeStaleWorkload, findStaleWorkloads } from '../cluster/stale-workloads.ts';
 
@@ -43,7 +44,6 @@ export type RemovalStep = {
   readonly isWait?: true;
 };
 
-type Metadata = KubeObject['metadata'];
 type Named = { readonly name: string };
 type ExternalConfig = KubeObject & {
   readonly spec: { readonly to: { readonly configMap?: Named; readonly secret?: Named } };
@@ -146,10 +146,8 @@ async function adviseOnEdit(kube: Kube, policy: ReloadPolicy): Promise<string | 
  * null `namespace` means all namespaces.
  */
 export async function warnOfRefusedTemplates(kube: Kube, namespace: string | null) {
-  const strip = (raw: RawTemplate) => stripTemplate(raw);
-  const bounded = await listAll(kube, pathIn(REPLICA_SETS, namespace), strip, {
-    query: { labelSelector: BOUND_LABEL },
-  });
+  const query = { labelSelector: BOUND_LABEL };
+  const bounded = await listAll(kube, pathIn(REPLICA_SETS, namespace), stripTemplate, { query });
   const refused = bounded.filter(({ bound }) => bound?.role === 'refused');
   return refused.map((set) => {
     const { name = '', key = '' } = set.owner ?? {};
@@ -231,19 +229,16 @@ function readIfDetached(pod: Pod) {
  * them. Other copies are deleted now.
  */
 async function deleteRevisionCopies(kube: Kube): Promise<readonly RemovalStep[]> {
-  const [configMaps, caConfigMaps, secrets] = await Promise.all([
-    listObjects(kube, CONFIG_MAPS, { labelSelector: COPY_LABEL }),
-    listObjects(kube, CONFIG_MAPS, { fieldSelector: 'metadata.name=fleetreload-ca' }),
-    listObjects(kube, SECRETS, { labelSelector: COPY_LABEL }),
+  const listCopies = async (kind: Resource, kindName: string, filter: Filter) => {
+    const objects = await listObjects(kube, kind, filter);
+    return objects.map(({ metadata }) => ({ metadata, kind, ref: `${kindName}/${metadata.name}` }));
+  };
+  const lists = await Promise.all([
+    listCopies(CONFIG_MAPS, 'ConfigMap', { labelSelector: COPY_LABEL }),
+    listCopies(CONFIG_MAPS, 'ConfigMap', { fieldSelector: 'metadata.name=fleetreload-ca' }),
+    listCopies(SECRETS, 'Secret', { labelSelector: COPY_LABEL }),
   ]);
-  const copies = [
-    ...[...configMaps, ...caConfigMaps].map(({ metadata }) => ({
-      metadata,
-      kind: CONFIG_MAPS,
-      ref: `ConfigMap/${metadata.name}`,
-    })),
-    ...secrets.map(({ metadata }) => ({ metadata, kind: SECRETS, ref: `Secret/${metadata.name}` })),
-  ];
+  const copies = lists.flat();
   const readers = Map.groupBy(copies.length === 0 ? [] : await listReaders(kube), ({ key }) => key);
   return copies.map(({ metadata, kind, ref }) => {
     const ownerReferences =
@@ -347,12 +342,8 @@ async function deleteChartObjects(kube: Kube): Promise<readonly RemovalStep[]> {
       ...secrets.map((name) => pathOf(SECRETS, { namespace, name })),
       pathOf(LEASES, { namespace, name: baseName }),
     ];
-    keySteps.push(
-      ...paths.map((path) => ({
-        description: 'keys and Leases of the operator',
-        run: () => kube.remove(path),
-      })),
-    );
+    const description = 'keys and Leases of the operator';
+    for (const path of paths) keySteps.push({ description, run: () => kube.remove(path) });
     const filter = { labelSelector: `owner=helm,name=${release}`, namespace };
     helmSteps.push(
       ...(await deleteSteps(kube, [SECRETS], "Helm's records of the release", filter)),
@@ -443,13 +434,4 @@ async function listAs<Raw, T>(
 ): Promise<readonly T[]> {
   const list = listAll(kube, pathIn(kind, namespace ?? null), convert, { query, metadataOnly });
   return (await list.catch(nullIf('UnknownKind', 'NotFound'))) ?? [];
-}
-
-function patchMetadata(
-  kube: Kube,
-  kind: Resource,
-  object: Metadata,
-  metadata: object,
-): Promise<unknown> {
-  return kube.patch(pathOf(kind, object), { metadata }, 'merge', { query: MANAGER });
 }

@@ -15,6 +15,8 @@ import {
   type Labels,
   listInPages,
   type Metadata,
+  pathOf,
+  type Resource,
 } from '../../lib/kube/client.ts';
 import { loadKubeconfig } from '../../lib/kube/credentials.ts';
 import { KubeError } from '../../lib/kube/errors.ts';
@@ -33,6 +35,8 @@ export type ClusterFlags = {
   readonly context?: string | undefined;
   readonly namespace?: string | undefined;
 };
+
+export type ObjectName = { readonly namespace?: string | undefined; readonly name: string };
 
 export type Cluster = {
   readonly kube: Kube;
@@ -98,6 +102,11 @@ export async function listAll<Raw, T>(
   return all;
 }
 
+/** Merges `metadata` into the metadata of an object. A null value removes its key. */
+export function patchMetadata(kube: Kube, kind: Resource, object: ObjectName, metadata: object) {
+  return kube.patch(pathOf(kind, object), { metadata }, 'merge', { query: MANAGER });
+}
+
 /** The most characters that are kept of an object's labels, and of its annotations. */
 const MAX_MARKS_SIZE = 32 << 10;
 /** Each entry takes memory, however short it is. */
@@ -138,6 +147,8 @@ export async function readUserField({ kube }: Cluster): Promise<{ readonly by?: 
   return by === '' || by.length > BY_MAX ? {} : { by };
 }
 
+type AccessReview = ApiJson<V1SelfSubjectAccessReview>;
+
 const ACCESS_REVIEWS_PATH = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 
 /**
@@ -145,16 +156,9 @@ const ACCESS_REVIEWS_PATH = '/apis/authorization.k8s.io/v1/selfsubjectaccessrevi
  * `{ namespace, verb: 'list', group: '', resource: 'pods' }`.
  */
 export async function isAllowed(kube: Kube, resourceAttributes: object): Promise<boolean> {
-  const body = {
-    apiVersion: 'authorization.k8s.io/v1',
-    kind: 'SelfSubjectAccessReview',
-    spec: { resourceAttributes },
-  };
-  const { status } = await kube.create<ApiJson<V1SelfSubjectAccessReview>>(
-    ACCESS_REVIEWS_PATH,
-    body,
-    { query: MANAGER },
-  );
+  const type = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview' };
+  const body = { ...type, spec: { resourceAttributes } };
+  const { status } = await kube.create<AccessReview>(ACCESS_REVIEWS_PATH, body, { query: MANAGER });
   return status?.allowed === true;
 }
 

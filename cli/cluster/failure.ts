@@ -8,7 +8,7 @@ import { targetContainer } from '../../crds/handles/handle.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason } from '../../lib/inject/claim.ts';
 import type { ApiJson } from '../../lib/kube/api-types.ts';
-import { pathOf } from '../../lib/kube/client.ts';
+import { EVENTS, pathOf } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { isByPerson } from '../../lib/model/reasons.ts';
 import { decryptLog, type EncryptedLog } from '../../lib/policy/encrypted-log.ts';
@@ -112,8 +112,7 @@ export async function readFailure(
   const log = await readAppLog(cluster, policy, reload?.status?.log, pods, crash).catch(
     explainMissingLog,
   );
-  if (log instanceof Problem)
-    return withoutLog(`The app's log is not shown: ${oneLine(log.message)}`);
+  if (log instanceof Problem) return withoutLog(log.message);
   if (log !== null && !log.isMasked && !isLogRequested) {
     const command = ` To see it, run kubectl reload get ${name} -n ${namespace} --show-log`;
     const note = `The app's log may show a Secret that we cannot hide.${isOnPage ? '' : command}`;
@@ -198,9 +197,7 @@ export async function readPastLog(cluster: Cluster, reloadName: string): Promise
   const kept = (await findReload(cluster, reloadName))?.status?.log;
   if (kept === undefined) return { message: 'The log is no longer kept.' };
   const lines = await decryptLog(cluster.kube, cluster.namespace, kept).catch(explainMissingLog);
-  return lines instanceof Problem
-    ? { message: `The app's log is not shown: ${oneLine(lines.message)}` }
-    : { lines };
+  return lines instanceof Problem ? { message: lines.message } : { lines };
 }
 
 type PodEvent = ApiJson<Required<Pick<CoreV1Event, 'message' | 'lastTimestamp'>>> & {
@@ -221,7 +218,7 @@ async function findMountError(
   const failures = status.phase === 'Degraded' ? rememberedIn(status).podFailures : [];
   const names = new Set([...waiting, ...failures.map(({ pod }) => pod)]);
   if (names.size === 0) return null;
-  const path = pathOf({ apiVersion: 'v1', plural: 'events' }, { namespace });
+  const path = pathOf(EVENTS, { namespace });
   // A StatefulSet reuses the names of its pods, so Events of earlier rollouts are left out.
   // The start time is rounded down, because Events have timestamps in whole seconds.
   const since = Math.floor(Date.parse(status.startTime ?? '') / 1000) * 1000 || 0;
@@ -234,5 +231,6 @@ async function findMountError(
 
 /** If an admission policy denied the request, only that policy's own message is kept. */
 function explainMissingLog(error: unknown): Problem {
-  return new Problem(describeError(error).replace(/^.* denied request: /, ''));
+  const cause = describeError(error).replace(/^.* denied request: /, '');
+  return new Problem(`The app's log is not shown: ${oneLine(cause)}`);
 }

@@ -10,15 +10,13 @@ import {
   type Resource,
 } from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
-import { listAll } from './cluster.ts';
+import { listAll, type ObjectName } from './cluster.ts';
 
 /** For more objects than this, one list is quicker than a request for each. */
 const MAX_GETS = 10;
 
-type Name = { readonly namespace?: string; readonly name: string };
-
 /** Gives null for an object that does not exist. */
-export type Lookup<T> = (name: Name) => Promise<T | null>;
+export type Lookup<T> = (name: ObjectName) => Promise<T | null>;
 
 /**
  * The first objects are read one by one, and all later ones come from one list of `scope`: a

@@ -92,11 +92,8 @@ export async function listPoliciesIn(
   isWhole = false,
 ): Promise<ContextPolicies> {
   try {
-    return {
-      context,
-      policies: await listPolicies(open(), { everywhere, isWhole }),
-      failing: null,
-    };
+    const policies = await listPolicies(open(), { everywhere, isWhole });
+    return { context, policies, failing: null };
   } catch (error) {
     return { context, policies: [], failing: describeError(error) };
   }
@@ -329,11 +326,14 @@ export function warnOfUnconfirmed(policy: ReloadPolicy): readonly string[] {
   return [`nothing confirms a reload: ${adviseConfirmation(policy)}`];
 }
 
+/** The condition Protected, if it is False. */
+export function findProtectionGap({ status }: ReloadPolicy) {
+  return status?.conditions?.find((it) => it.type === 'Protected' && it.status === 'False');
+}
+
 /** Warns if the pods are not protected, or are not known to run the edit. */
 export function describeWarnings(policy: ReloadPolicy): readonly string[] {
-  const gap = policy.status?.conditions?.find(
-    ({ type, status }) => type === 'Protected' && status === 'False',
-  );
+  const gap = findProtectionGap(policy);
   return [
     ...(gap ? [`not protected: ${oneLine(gap.message)}`] : []),
     ...listSettledVerdicts(policy, 'Unconfirmed').map(sayVerdict),

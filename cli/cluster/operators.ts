@@ -13,11 +13,18 @@ import type {
   V1PodSpec,
 } from '@kubernetes/client-node';
 import type { ApiFields, ApiJson } from '../../lib/kube/api-types.ts';
-import { type Kube, type KubeObject, NAMESPACES, pathIn, pathOf } from '../../lib/kube/client.ts';
+import {
+  type Kube,
+  type KubeObject,
+  LEASES,
+  NAMESPACES,
+  pathIn,
+  pathOf,
+} from '../../lib/kube/client.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { FREEZE_ANNOTATION, freezeIn, freezeOf } from '../../lib/policy/planned-policy.ts';
 import { sayExcluded } from '../../lib/workloads/pod-marks.ts';
-import { type Cluster, listAll, MANAGER, withLeanMetadata } from './cluster.ts';
+import { type Cluster, listAll, patchMetadata, withLeanMetadata } from './cluster.ts';
 import { createLookup, type Lookup } from './lookup.ts';
 
 /** Where to look for the operator if the user may not list Deployments in all namespaces. */
@@ -26,7 +33,7 @@ const DEFAULT_NAMESPACE = 'fleet-reload-system';
 /** The chart puts this label on the objects that it installs. */
 export const CHART_LABEL = 'app.kubernetes.io/name=fleet-reload';
 export const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments' };
-export const LEASES = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases' };
+
 export const WEBHOOKS = {
   apiVersion: 'admissionregistration.k8s.io/v1',
   plural: 'mutatingwebhookconfigurations',
@@ -66,14 +73,9 @@ export async function findOperators(
   operatorNamespace?: string,
 ): Promise<readonly Operator[]> {
   const listOperators = async (namespace: string | null) => {
-    const items = await listAll(
-      kube,
-      pathIn(DEPLOYMENTS, namespace),
-      withLeanMetadata<Deployment>,
-      {
-        query: { labelSelector: CHART_LABEL },
-      },
-    );
+    const path = pathIn(DEPLOYMENTS, namespace);
+    const query = { labelSelector: CHART_LABEL };
+    const items = await listAll(kube, path, withLeanMetadata<Deployment>, { query });
     return items.flatMap((it) => parseOperator(it, items) ?? []);
   };
   if (operatorNamespace !== undefined) return await listOperators(operatorNamespace);
@@ -227,8 +229,8 @@ export async function annotateFreeze(
 ): Promise<string | undefined> {
   const found = await getNamespace(cluster, name);
   if (found === null) throw new Error(`there is no namespace ${name}`);
-  const metadata = { annotations: { [FREEZE_ANNOTATION]: reason } };
-  await cluster.kube.patch(pathOf(NAMESPACES, { name }), { metadata }, 'merge', { query: MANAGER });
+  const annotations = { [FREEZE_ANNOTATION]: reason };
+  await patchMetadata(cluster.kube, NAMESPACES, { name }, { annotations });
   return found.metadata.annotations?.[FREEZE_ANNOTATION];
 }
 

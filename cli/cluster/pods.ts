@@ -11,8 +11,9 @@ import { nullIf } from '../../lib/kube/errors.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { isPin, isPinOf, pinnedName } from '../../lib/sources/revisions.ts';
 import { Problem } from '../../lib/text/problem.ts';
+import { openLog } from '../../lib/workloads/pod-log.ts';
 import { SIDECAR_CONTAINER } from '../../lib/workloads/pod-marks.ts';
-import { type Pod, type RawPod, stripPod } from '../../lib/workloads/pods.ts';
+import { type Pod, stripPod } from '../../lib/workloads/pods.ts';
 import { listLabels, selects } from '../../lib/workloads/selector.ts';
 import { templateName } from '../../lib/workloads/templates.ts';
 import { toProblem } from '../terminal/outcome.ts';
@@ -54,10 +55,8 @@ export async function listPods(
   { kube }: Cluster,
   { metadata: { namespace }, spec }: ReloadPolicy,
 ): Promise<readonly Pod[]> {
-  const labels = listLabels(spec.targets.selector?.matchLabels);
-  const pods = await listAll(kube, pathOf(PODS, { namespace }), (pod: RawPod) => stripPod(pod), {
-    query: { labelSelector: labels.join(',') },
-  });
+  const query = { labelSelector: listLabels(spec.targets.selector?.matchLabels).join(',') };
+  const pods = await listAll(kube, pathOf(PODS, { namespace }), stripPod, { query });
   return selectPods(pods, spec);
 }
 
@@ -255,19 +254,10 @@ export async function readSidecarReport(
   pod: Pick<Pod, 'namespace' | 'name'>,
   sidecar: string | null,
 ): Promise<PodReport | Problem> {
-  const { namespace, name } = pod;
-  const query = {
-    watch: undefined,
-    container: sidecar ?? SIDECAR_CONTAINER,
-    tailLines: MAX_LOG_LINES,
-    limitBytes: MAX_LOG_BYTES,
-  };
+  const container = sidecar ?? SIDECAR_CONTAINER;
+  const query = { container, tailLines: MAX_LOG_LINES, limitBytes: MAX_LOG_BYTES };
   try {
-    // `kube.watch` streams any response, so it also reads a log.
-    const log = await kube.watch(pathOf(PODS, { namespace, name, subresource: 'log' }), {
-      query,
-      signal: AbortSignal.timeout(10_000),
-    });
+    const log = await openLog(kube, pod, query, AbortSignal.timeout(10_000));
     return parseSidecarLog(await text(log));
   } catch (error) {
     return toProblem(error);

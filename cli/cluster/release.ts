@@ -10,7 +10,7 @@ import { nullIf } from '../../lib/kube/errors.ts';
 import { rememberedIn } from '../../lib/policy/policy-status.ts';
 import { indexPolicies, readProtectable } from '../../lib/policy/protection.ts';
 import { PROTECT_LABEL } from '../../lib/workloads/pod-marks.ts';
-import { type RawTemplate, stripTemplate } from '../../lib/workloads/templates.ts';
+import { stripTemplate } from '../../lib/workloads/templates.ts';
 import { ownsPodsDirectly } from '../../lib/workloads/workload-id.ts';
 import { stripWorkload } from '../../lib/workloads/workloads.ts';
 import { type Cluster, listAll } from './cluster.ts';
@@ -152,15 +152,11 @@ async function judgeWithoutPolicy(cluster: Cluster, workload: NamedWorkload): Pr
   const unfinished = findUnfinished(workload);
   if (unfinished !== null) return unfinished;
   const { readsConfig, isOptedOut } = readProtectable(workload.kind, workload);
-  if (!readsConfig) return succeeded('it reads no config');
-  if (isOptedOut) return succeeded('it opts out of protection');
+  if (!readsConfig) return { kind: 'succeeded', message: 'it reads no config' };
+  if (isOptedOut) return { kind: 'succeeded', message: 'it opts out of protection' };
   const namespace = await getNamespace(cluster, cluster.namespace).catch(nullIf('Forbidden'));
   const willGetPolicy = namespace?.metadata.labels?.[PROTECT_LABEL] === 'true';
   return { kind: willGetPolicy ? 'unseen' : 'unprotected', message: 'it has no policy' };
-}
-
-function succeeded(message: string): Progress {
-  return { kind: 'succeeded', message };
 }
 
 /** Null if the workload's controller has finished, as in `kubectl rollout status`. */
@@ -219,7 +215,7 @@ async function isFailedTemplateReplaced(
 async function findNewestTemplate({ kube, namespace }: Cluster, { kind, metadata }: NamedWorkload) {
   const plural = ownsPodsDirectly({ kind }) ? 'controllerrevisions' : 'replicasets';
   const path = pathOf({ apiVersion: 'apps/v1', plural }, { namespace });
-  const [newest] = (await listAll(kube, path, (raw: RawTemplate) => stripTemplate(raw)))
+  const [newest] = (await listAll(kube, path, stripTemplate))
     .filter(({ ownerUid }) => ownerUid === metadata.uid)
     .toSorted((a, b) => b.number - a.number);
   return newest;

@@ -5,6 +5,9 @@
 
 import { isObject, parseJson } from '../../lib/text/json.ts';
 
+/** `attempt` is such as `7.1` (rollout 7, first try). */
+type Attempt = { readonly attempt: string; readonly revision: string };
+
 /** The latest state of a pod, as its sidecar logged it. */
 export type PodReport = {
   /**
@@ -12,22 +15,11 @@ export type PodReport = {
    * it.
    */
   readonly running: { readonly revision: string; readonly proof: string } | null;
-  /**
-   * The last revision that the operator assigned, or null. `attempt` is such as `7.1` (rollout 7,
-   * first try). `at` is in ms since 1970.
-   */
-  readonly assignment: {
-    readonly attempt: string;
-    readonly revision: string;
-    readonly at: number;
-  } | null;
+  /** The last revision that the operator assigned, or null. `at` is in ms since 1970. */
+  readonly assignment: (Attempt & { readonly at: number }) | null;
   /** True if the sidecar has acknowledged the last assignment. */
   readonly isAcknowledged: boolean;
-  readonly refused: {
-    readonly attempt: string;
-    readonly revision: string;
-    readonly message: string;
-  } | null;
+  readonly refused: (Attempt & { readonly message: string }) | null;
   /** Why the app waits for its files, or why the sidecar is disconnected. */
   readonly trouble: string | null;
 };
@@ -54,16 +46,8 @@ export function parseSidecarLog(log: string): PodReport {
 
 /** `event` is a `LogEvent` of the sidecar. Other lines are ignored. */
 function applyLine(report: PodReport, line: Line): PodReport {
-  const {
-    ts = '',
-    event = '',
-    msg = '',
-    revision = '',
-    attempt = '',
-    proof = '',
-    message = '',
-  } = line;
-  switch (event) {
+  const { ts = '', msg = '', revision = '', attempt = '', proof = '', message = '' } = line;
+  switch (line.event ?? '') {
     case 'Held':
     case 'Disconnected':
       return { ...report, trouble: msg };

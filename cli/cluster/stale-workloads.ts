@@ -7,7 +7,7 @@ import { type Kube, PODS, pathIn } from '../../lib/kube/client.ts';
 import { isJob } from '../../lib/workloads/pod-config.ts';
 import { isSidecarContainer, PIN_SUFFIX, SLOT_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
 import { ownerOf } from '../../lib/workloads/pod-owner.ts';
-import { isLiveVolume, type PodSpec, referencesIn } from '../../lib/workloads/pod-spec.ts';
+import { containersIn, isLiveVolume, referencesIn } from '../../lib/workloads/pod-spec.ts';
 import type { RawPod } from '../../lib/workloads/pods.ts';
 import { BUILT_IN_WORKLOADS, type RawWorkload } from '../../lib/workloads/workloads.ts';
 import { listAll } from './cluster.ts';
@@ -74,7 +74,7 @@ function needsOperatorForEdits(
   if (hasSidecar(spec) && (staysConnected || !volumes.some(isLiveVolume))) return true;
   if (metadata.annotations?.[SLOT_ANNOTATION] === undefined) return false;
   // The copies from which the sidecar starts do not count.
-  const containers = listContainers(spec).filter((it) => !isSidecarContainer(it));
+  const containers = containersIn(spec).filter((it) => !isSidecarContainer(it));
   const mounted = new Set(containers.flatMap((it) => it.volumeMounts ?? []).map((it) => it.name));
   const references = referencesIn({
     containers,
@@ -83,12 +83,8 @@ function needsOperatorForEdits(
   return references.some((it) => PIN_SUFFIX.test(it));
 }
 
-function listContainers({ initContainers = [], containers = [] }: Partial<PodSpec>) {
-  return [...initContainers, ...containers];
-}
-
-function hasSidecar(spec: Partial<PodSpec> = {}): boolean {
-  return listContainers(spec).some(isSidecarContainer);
+function hasSidecar(spec: RawPod['spec']): boolean {
+  return containersIn(spec).some(isSidecarContainer);
 }
 
 type StalePod = ReturnType<typeof toStalePod>;

@@ -2,12 +2,12 @@
 
 import { Option } from 'commander';
 import { PODS, pathOf } from '../../lib/kube/client.ts';
-import { nullIf } from '../../lib/kube/errors.ts';
+import { isKube, nullIf } from '../../lib/kube/errors.ts';
 import { VERSION } from '../../lib/process/process.ts';
 import { Problem } from '../../lib/text/problem.ts';
 import { hasOptInLabel, isSidecar, sayExcluded } from '../../lib/workloads/pod-marks.ts';
 import { allContainers, type PodManifest } from '../../lib/workloads/pod-spec.ts';
-import { type Pod, type RawPod, stripPod } from '../../lib/workloads/pods.ts';
+import { type Pod, stripPod } from '../../lib/workloads/pods.ts';
 import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { findPolicy, listPolicies } from '../cluster/objects.ts';
 import {
@@ -22,7 +22,7 @@ import { findWorkload } from '../cluster/workloads.ts';
 import { checkAutoscalers } from '../doctor/autoscalers.ts';
 import {
   checkOtherTools,
-  checkPolicies,
+  checkPolicy,
   checkProcessOne,
   checkRights,
   type Finding,
@@ -61,6 +61,7 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
     const pod = typed && (await choosePod(cluster, typed));
     const notices = await describeServiceState(cluster, { system });
     const rights = await checkRights(cluster);
+    // If policies cannot be listed, the check of the installation reports that.
     const policies = listPolicies(cluster).catch(() => []);
     const others = await Promise.all([
       checkInstallation(cluster, system),
@@ -70,14 +71,14 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
       ...(pod
         ? [checkNamedPod(cluster, pod)]
         : [
-            checkPolicies(cluster),
+            policies.then((all) => all.map(checkPolicy)),
             checkProtection(cluster),
-            checkOtherTools(cluster),
+            checkOtherTools(cluster).catch(skipIfUnreadable),
             checkFleet(cluster),
             checkAutoscalers(cluster),
           ]),
       checkProcessOne(cluster, pod),
-      checkNetworkPolicies(cluster, { pod, system }),
+      checkNetworkPolicies(cluster, { pod, system }).catch(skipIfUnreadable),
     ]);
     const findings = [rights, ...others.flat()];
     const isUnhealthy = findings.some(({ problem, unknown }) => problem !== null && !unknown);
@@ -88,6 +89,12 @@ export const doctor = clusterCommand<{ readonly system?: string }>(
     };
   },
 );
+
+/** A check is skipped if the user may not list its objects, or if the cluster lacks their kind. */
+function skipIfUnreadable(error: unknown): readonly Finding[] {
+  if (isKube(error, 'Forbidden', 'UnknownKind')) return [];
+  throw error;
+}
 
 /**
  * `typed` is the user's argument: the name of a pod, a policy or a workload. Among several pods,
@@ -111,7 +118,7 @@ async function listPodsByName(cluster: Cluster, name: string): Promise<readonly 
   const workload = await findWorkload(cluster, name);
   if (workload === null) return [];
   const path = pathOf(PODS, { namespace: cluster.namespace });
-  return (await listAll(cluster.kube, path, (raw: RawPod) => stripPod(raw))).filter(
+  return (await listAll(cluster.kube, path, stripPod)).filter(
     ({ owner }) => owner?.kind === workload.kind && owner.name === workload.metadata.name,
   );
 }

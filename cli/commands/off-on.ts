@@ -7,16 +7,16 @@ import { Option } from 'commander';
 import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { hasReason, hasRefusedEdit, hasUnfinishedEdit } from '../../lib/inject/claim.ts';
-import { NAMESPACES, pathOf } from '../../lib/kube/client.ts';
+import { NAMESPACES } from '../../lib/kube/client.ts';
 import { hasOptInLabel, isSwitchedOff, OFF_LABEL } from '../../lib/workloads/pod-marks.ts';
 import { reattachPods } from '../actions/removal.ts';
-import { type Cluster, describeContext, MANAGER, waitUntil } from '../cluster/cluster.ts';
+import { type Cluster, describeContext, patchMetadata, waitUntil } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { findOperators, type Namespace } from '../cluster/operators.ts';
 import { hasUnseenWrite } from '../cluster/progress.ts';
 import { describeServiceState, lacksLeader, readNamespaces } from '../cluster/service-state.ts';
 import { describeStaleWorkload, findStaleWorkloads } from '../cluster/stale-workloads.ts';
-import { createWaitLog, type WaitLog } from '../show/wait-progress.ts';
+import { createWaitLog } from '../show/wait-progress.ts';
 import { describeError, done, Misuse, type Outcome, refused } from '../terminal/outcome.ts';
 import { type ClusterCall, clusterCommand, timeoutOption } from './command.ts';
 
@@ -95,7 +95,7 @@ export const on = clusterCommand<ScopeOptions & { readonly timeout: string }>(
     ],
   },
   async (call) => {
-    const { cluster, options, progressScreen } = call;
+    const { cluster } = call;
     const { scope, namespaces } = await readScope(call);
     const chosen = namespaces.filter(({ metadata: { labels } }) =>
       scope === null ? labels?.[OFF_LABEL] === 'cluster' : isSwitchedOff(labels),
@@ -103,13 +103,7 @@ export const on = clusterCommand<ScopeOptions & { readonly timeout: string }>(
     const outcome =
       chosen.length === 0
         ? done('there is nothing to switch on')
-        : await switchOn(
-            cluster,
-            scope,
-            chosen,
-            millis(options.timeout),
-            createWaitLog(progressScreen),
-          );
+        : await switchOn(call, scope, chosen);
     const notices = await describeServiceState(
       { ...cluster, namespace: scope ?? cluster.namespace },
       { everywhere: scope === null },
@@ -119,12 +113,12 @@ export const on = clusterCommand<ScopeOptions & { readonly timeout: string }>(
 );
 
 async function switchOn(
-  cluster: Cluster,
+  { cluster, options, progressScreen }: ClusterCall<{ readonly timeout: string }>,
   scope: string | null,
   namespaces: readonly Namespace[],
-  timeoutMs: number,
-  log: WaitLog,
 ): Promise<Outcome> {
+  const timeoutMs = millis(options.timeout);
+  const log = createWaitLog(progressScreen);
   const names = new Set(namespaces.map(({ metadata }) => metadata.name));
   const readPolicies = async () =>
     (await listPoliciesInScope(cluster, scope)).filter((it) => names.has(it.metadata.namespace));
@@ -197,14 +191,12 @@ async function writeLabels(
   namespaces: readonly Namespace[],
   value: 'true' | 'cluster' | null,
 ): Promise<ReadonlyMap<string, string>> {
-  const patch = { metadata: { labels: { [OFF_LABEL]: value } } };
+  const labels = { [OFF_LABEL]: value };
   const errors = new Map<string, string>();
   for (const name of namespaces.map(({ metadata }) => metadata.name))
-    await kube
-      .patch(pathOf(NAMESPACES, { name }), patch, 'merge', { query: MANAGER })
-      .catch((error: unknown) =>
-        errors.set(name, `${name} was not switched: ${describeError(error)}`),
-      );
+    await patchMetadata(kube, NAMESPACES, { name }, { labels }).catch((error: unknown) =>
+      errors.set(name, `${name} was not switched: ${describeError(error)}`),
+    );
   return errors;
 }
 

@@ -7,7 +7,7 @@ import {
   stripAutoscaler,
   stripLimitRange,
 } from '../../lib/workloads/namespace-limits.ts';
-import { type RawPod, stripPod } from '../../lib/workloads/pods.ts';
+import { stripPod } from '../../lib/workloads/pods.ts';
 import { sayAutoscaling } from '../../lib/workloads/sidecar-share.ts';
 import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { type Finding, undecided } from './checks.ts';
@@ -18,7 +18,7 @@ export async function checkAutoscalers({ kube, namespace }: Cluster): Promise<re
     listAll(kube, pathIn(resource, namespace), strip).catch(() => []);
   const autoscalers = await list(AUTOSCALERS, stripAutoscaler);
   if (autoscalers.length === 0) return [];
-  const pods = await list(PODS, (raw: RawPod) => stripPod(raw));
+  const pods = await list(PODS, stripPod);
   const ranges = await list({ apiVersion: 'v1', plural: 'limitranges' }, stripLimitRange);
   return sayAutoscaling(pods, autoscalers, joinBounds(ranges)).map((note) =>
     undecided('the sidecar suits each autoscaler', note),

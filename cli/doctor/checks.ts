@@ -7,7 +7,7 @@ import { GROUP } from '../../crds/kind.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { identify, isGenerated, policiesSelecting } from '../../lib/inject/claim.ts';
 import { PODS, pathIn } from '../../lib/kube/client.ts';
-import { isKube, KubeError } from '../../lib/kube/errors.ts';
+import { KubeError } from '../../lib/kube/errors.ts';
 import { toPublicReason } from '../../lib/model/public-status.ts';
 import { explain } from '../../lib/policy/explain.ts';
 import { indexPolicies } from '../../lib/policy/protection.ts';
@@ -16,7 +16,7 @@ import { isJob } from '../../lib/workloads/pod-config.ts';
 import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { workloadId } from '../../lib/workloads/workload-id.ts';
 import { type Cluster, isAllowed, listAll } from '../cluster/cluster.ts';
-import { listPolicies, warnOfUnconfirmed } from '../cluster/objects.ts';
+import { findProtectionGap, listPolicies, warnOfUnconfirmed } from '../cluster/objects.ts';
 import { warnOfReads } from '../cluster/reads.ts';
 import { warnOfProcessOne } from '../manifests/process-one.ts';
 import {
@@ -109,11 +109,6 @@ export async function checkRights({ kube, namespace }: Cluster): Promise<Finding
   return undecided(title, `${missingRights.join('; ')}: ask an administrator of the namespace`);
 }
 
-/** Checks the status of each policy. If policies cannot be listed, another check reports that. */
-export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[]> {
-  return (await listPolicies(cluster).catch(() => [])).map(checkPolicy);
-}
-
 /**
  * Only a Degraded policy, a blocked webhook or an unusable handle fails the check. A pause or
  * unprotected pods may be intended, so they count as unknown.
@@ -121,9 +116,9 @@ export async function checkPolicies(cluster: Cluster): Promise<readonly Finding[
 export function checkPolicy(policy: ReloadPolicy): Finding {
   const { name } = policy.metadata;
   const title = `policy ${name}`;
-  const { phase, conditions = [] } = policy.status ?? {};
+  const { phase } = policy.status ?? {};
   if (phase === undefined) return undecided(title, 'it has not been reconciled yet');
-  const unprotected = conditions.find((it) => it.type === 'Protected' && it.status === 'False');
+  const unprotected = findProtectionGap(policy);
   // A user who may not run the probe learns of a blocked webhook here.
   if (
     unprotected &&
@@ -131,19 +126,12 @@ export function checkPolicy(policy: ReloadPolicy): Finding {
   )
     return failed(title, unprotected.message);
   if (phase === 'Degraded') return failed(title, sayState(policy));
-  const doubts = [
-    ...listDoubts(policy, unprotected),
-    ...warnOfUnconfirmed(policy),
-    ...warnOfReads(policy),
-  ];
+  const doubts = [...listDoubts(policy), ...warnOfUnconfirmed(policy), ...warnOfReads(policy)];
   return doubts.length === 0 ? passed(`${title} is ${phase}`) : undecided(title, doubts.join('; '));
 }
 
-/** `unprotected` is the condition Protected, if it is False. */
-function listDoubts(
-  policy: ReloadPolicy,
-  unprotected: { readonly reason: string; readonly message: string } | undefined,
-): readonly string[] {
+function listDoubts(policy: ReloadPolicy): readonly string[] {
+  const unprotected = findProtectionGap(policy);
   const { metadata, status = {} } = policy;
   const { name, generation = 0 } = metadata;
   const { phase, reasons = [], observedGeneration = generation } = status;
@@ -170,17 +158,11 @@ function sayState(policy: ReloadPolicy): string {
   return `it is ${policy.status?.phase}, ${why ?? what}: ${advice}`;
 }
 
-/** The check is skipped if the user may not list policies or workloads. */
 export async function checkOtherTools(cluster: Cluster): Promise<readonly Finding[]> {
-  try {
-    const policies = await listPolicies(cluster);
-    if (policies.length === 0) return [];
-    const problem = findOtherRestarts(policies, await readNamespace(cluster));
-    return [{ title: 'no annotation of another reload tool bypasses a policy', problem }];
-  } catch (error) {
-    if (isKube(error, 'Forbidden', 'UnknownKind')) return [];
-    throw error;
-  }
+  const policies = await listPolicies(cluster);
+  if (policies.length === 0) return [];
+  const problem = findOtherRestarts(policies, await readNamespace(cluster));
+  return [{ title: 'no annotation of another reload tool bypasses a policy', problem }];
 }
 
 /**

@@ -28,6 +28,8 @@ import { explainUnexamined, nameOtherWorkload } from './other-workloads.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
 import { findApiReads, findGap, findGapOfOther, gapIn, protectedBy } from './workload-gaps.ts';
 
+export type ListedWorkload = ReturnType<typeof readWorkload>;
+
 export function readWorkload(kind: WorkloadKind, raw: RawWorkload) {
   const workload = readProtectable(kind, raw);
   const limits = stripWorkload(kind, raw);
@@ -73,19 +75,15 @@ export function describeWorkload(state: WorkloadState): ProtectionRow {
     ],
     isExamined: true,
     problem: findProblem(state, name),
-    ...describeArrivals(policies),
-    ...describeFleet(policies),
+    ...describeRecords(policies),
   };
 }
 
-function describeArrivals(policies: readonly ReloadPolicy[]): Pick<ProtectionRow, 'arrivals'> {
+/** What the policies have recorded of their edits and their fleet. Empty lists are left out. */
+function describeRecords(policies: readonly ReloadPolicy[]) {
   const arrivals = policies.flatMap(listArrivals);
-  return arrivals.length === 0 ? {} : { arrivals };
-}
-
-function describeFleet(policies: readonly ReloadPolicy[]): Pick<ProtectionRow, 'fleet'> {
   const fleet = policies.flatMap((it) => findFleetPlace(it) ?? []);
-  return fleet.length === 0 ? {} : { fleet };
+  return { ...(arrivals.length > 0 && { arrivals }), ...(fleet.length > 0 && { fleet }) };
 }
 
 function sayUnprobed(judging: readonly ReloadPolicy[], isUnprobed: boolean): readonly string[] {
@@ -130,8 +128,7 @@ export function describeOtherWorkloads(
         ],
         deliveries: describeDeliveries({ policies }),
         gap: findGapOfOther(namespace, pods, enforcing),
-        ...describeArrivals(policies),
-        ...describeFleet(policies),
+        ...describeRecords(policies),
       };
     });
   });

@@ -3,13 +3,13 @@
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { nullIf } from '../../lib/kube/errors.ts';
 import { sayFirstNames } from '../../lib/model/first-names.ts';
-import { readsListed } from '../../lib/model/fleet.ts';
 import { readFleetLabels, readMembership } from '../../lib/policy/fleet-membership.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { getNamespace } from '../cluster/operators.ts';
 import { readNamespaces } from '../cluster/service-state.ts';
 import { lookUpClasses } from '../manifests/surroundings.ts';
+import { selectReaders } from '../show/change-groups.ts';
 import { type Finding, passed, undecided } from './checks.ts';
 
 /** A user who may not list all policies learns only about the own namespace. */
@@ -75,9 +75,6 @@ function listReaders(
   source: string,
   policies: readonly ReloadPolicy[],
 ): readonly string[] {
-  const readers = policies.filter(({ status }) => {
-    const record = status?.memory?.fleet;
-    return record?.name === name && readsListed(record, source);
-  });
+  const readers = selectReaders(policies, name, source);
   return [...new Set(readers.map(({ metadata }) => metadata.namespace))];
 }

@@ -12,6 +12,7 @@ import { sayReasons } from '../../lib/model/reasons.ts';
 import { VERSION } from '../../lib/process/process.ts';
 import { sourcePath } from '../../lib/sources/source-kinds.ts';
 import { CA_CONFIG_MAP, isSidecar } from '../../lib/workloads/pod-marks.ts';
+import { containersIn } from '../../lib/workloads/pod-spec.ts';
 import type { RawPod } from '../../lib/workloads/pods.ts';
 import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
@@ -264,7 +265,5 @@ export function sidecarSkew(
 }
 
 export function listSidecarImages({ spec }: RawPod): readonly string[] {
-  return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].flatMap(
-    ({ name, image }) => (isSidecar(name) ? (image ?? []) : []),
-  );
+  return containersIn(spec).flatMap(({ name, image }) => (isSidecar(name) ? (image ?? []) : []));
 }

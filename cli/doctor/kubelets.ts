@@ -5,6 +5,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { alwaysReplacesPods } from '../../lib/inject/claim.ts';
 import type { ApiFields } from '../../lib/kube/api-types.ts';
 import type { Kube, KubeObject } from '../../lib/kube/client.ts';
+import { sayFirstNames } from '../../lib/model/first-names.ts';
 import { listAll } from '../cluster/cluster.ts';
 import { type Finding, failed, undecided } from './checks.ts';
 
@@ -14,7 +15,6 @@ import { type Finding, failed, undecided } from './checks.ts';
  */
 const FAULTY_VERSION = /^v1\.35\.[0-3](?!\d)/;
 const TITLE = 'no kubelet has a known fault with sidecars';
-const MAX_NAMES = 3;
 
 /**
  * The finding is a failure only if one of the namespace's `policies` adds a sidecar. A user who may
@@ -31,7 +31,7 @@ export async function checkKubelets(
   const nodes = await listAll(kube, '/api/v1/nodes', nameIfFaulty).catch(() => []);
   const faulty = nodes.flat().toSorted();
   if (faulty.length === 0) return [];
-  const more = faulty.length > MAX_NAMES ? ` and ${faulty.length - MAX_NAMES} more` : '';
-  const problem = `after a restart of a kubelet 1.35.0 to 1.35.3, a crashed app with our sidecar stays down until its pod is deleted. Upgrade ${faulty.slice(0, MAX_NAMES).join(', ')}${more} to 1.35.4 or newer`;
+
+  const problem = `after a restart of a kubelet 1.35.0 to 1.35.3, a crashed app with our sidecar stays down until its pod is deleted. Upgrade ${sayFirstNames(faulty)} to 1.35.4 or newer`;
   return [policies.every(alwaysReplacesPods) ? undecided(TITLE, problem) : failed(TITLE, problem)];
 }

@@ -10,7 +10,7 @@ import type {
 } from '@kubernetes/client-node';
 import type { ApiFields } from '../../lib/kube/api-types.ts';
 import { type Labels, PODS, pathIn } from '../../lib/kube/client.ts';
-import { isKube, nullIf } from '../../lib/kube/errors.ts';
+import { nullIf } from '../../lib/kube/errors.ts';
 import { boundLabels, isSidecar } from '../../lib/workloads/pod-marks.ts';
 import { allContainers, type PodManifest } from '../../lib/workloads/pod-spec.ts';
 import { matches, type Selector } from '../../lib/workloads/selector.ts';
@@ -48,35 +48,27 @@ const CLUSTER_DNS: Destination = { namespace: 'kube-system', podLabels: { 'k8s-a
 const LINK_PORT = { protocol: 'TCP', port: 8443, name: 'link' };
 const DNS_PORT = { protocol: 'UDP', port: 53, name: 'dns' };
 
-/**
- * The check is skipped if no NetworkPolicy limits egress, no pod has a sidecar, or the user may not
- * list them.
- */
+/** The check is skipped if no NetworkPolicy limits egress, or if no pod has a sidecar. */
 export async function checkNetworkPolicies(
   cluster: Cluster,
   { pod, system }: { readonly pod: string | undefined; readonly system: string | undefined },
 ): Promise<readonly Finding[]> {
   const { kube, namespace } = cluster;
-  try {
-    const path = pathIn(NETWORK_POLICIES, namespace);
-    const items = await listAll(kube, path, withLeanMetadata<NetworkPolicy>);
-    if (!items.some(limitsEgress)) return [];
-    const readLabels = (it: PodManifest) => {
-      const isNamed = pod === undefined || it.metadata?.name === pod;
-      const hasSidecar = allContainers(it).some(({ name }) => isSidecar(name));
-      return isNamed && hasSidecar ? [boundLabels(it.metadata?.labels)] : [];
-    };
-    const pods = (await listAll(kube, pathIn(PODS, namespace), readLabels)).flat();
-    if (pods.length === 0) return [];
+  const path = pathIn(NETWORK_POLICIES, namespace);
+  const items = await listAll(kube, path, withLeanMetadata<NetworkPolicy>);
+  if (!items.some(limitsEgress)) return [];
+  const readLabels = (it: PodManifest) => {
+    const isNamed = pod === undefined || it.metadata?.name === pod;
+    const hasSidecar = allContainers(it).some(({ name }) => isSidecar(name));
+    return isNamed && hasSidecar ? [boundLabels(it.metadata?.labels)] : [];
+  };
+  const pods = (await listAll(kube, pathIn(PODS, namespace), readLabels)).flat();
+  if (pods.length === 0) return [];
 
-    const operator = await readOperator(cluster, system ?? (await findOperatorNamespace(cluster)));
-    const counts = (await listPolicies(cluster)).flatMap(({ status }) => status?.pods ?? []);
-    const isCutOff = counts.some(({ connected, managed }) => connected < managed);
-    return [describeMissingRules(findMissingRules(items, pods, operator), isCutOff)];
-  } catch (error) {
-    if (isKube(error, 'Forbidden', 'UnknownKind')) return [];
-    throw error;
-  }
+  const operator = await readOperator(cluster, system ?? (await findOperatorNamespace(cluster)));
+  const counts = (await listPolicies(cluster)).flatMap(({ status }) => status?.pods ?? []);
+  const isCutOff = counts.some(({ connected, managed }) => connected < managed);
+  return [describeMissingRules(findMissingRules(items, pods, operator), isCutOff)];
 }
 
 /**

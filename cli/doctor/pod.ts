@@ -100,18 +100,11 @@ function explainMissingSidecar(
 }
 
 function checkSignal(pod: PodManifest, sidecar: string, target: SignalTarget): readonly Finding[] {
-  return [
-    ...checkTargetContainer(pod, target),
-    checkProcessNamespace(pod),
-    checkUsers(pod, sidecar, target),
-  ];
-}
-
-function checkProcessNamespace({ spec }: PodManifest): Finding {
-  const problem = spec.shareProcessNamespace
+  const problem = pod.spec.shareProcessNamespace
     ? null
     : 'a signal cannot reach the app: set spec.shareProcessNamespace: true in the pod template';
-  return { title: 'its containers share a process namespace', problem };
+  const sharing = { title: 'its containers share a process namespace', problem };
+  return [...checkTargetContainer(pod, target), sharing, checkUsers(pod, sidecar, target)];
 }
 
 type SignalTarget = NonNullable<ReturnType<typeof signalTarget>>;
@@ -144,16 +137,15 @@ function checkUsers(pod: PodManifest, sidecarName: string, { container }: Signal
   const app = appsOf(pod).find((it) =>
     container === undefined ? !added.has(it.name) : it.name === container,
   );
-  const declaredAppUser = app?.securityContext?.runAsUser ?? podUser;
-  if (sidecarUser === 0 && (declaredAppUser ?? annotatedUser(pod)) === undefined)
+  // The annotation states the user of the app's image.
+  const appUser = app?.securityContext?.runAsUser ?? podUser ?? annotatedUser(pod);
+  if (sidecarUser === 0 && appUser === undefined)
     return undecided(
       'its sidecar runs as root',
       "the pod names no user, so the app may be root too. If its image has another user, set runAsUser in the pod's securityContext",
     );
   if (sidecarUser === 0) return passed('its sidecar runs as root');
   const title = `its sidecar has the user of ${app ? `container ${app.name}` : 'the pod'}`;
-  // The annotation states the user of the app's image.
-  const appUser = declaredAppUser ?? annotatedUser(pod);
   if (appUser === undefined)
     return undecided(
       title,

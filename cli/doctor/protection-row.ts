@@ -19,10 +19,17 @@ import type { Surroundings } from '../manifests/surroundings.ts';
 import type { LabelPreview } from '../preview/label.ts';
 import type { FleetPlace } from '../show/change-progress.ts';
 
-/**
- * `gap` says what is missing, and has the command that fixes it. `isChosen` marks a deliberate gap,
- * such as an opt-out. `awaitsPolicy` marks one that the operator should close by itself.
- */
+type Advice = { readonly message: string; readonly command: string };
+
+/** What is missing, and the command that fixes it. */
+type Gap = Advice & {
+  /** The gap is deliberate, such as an opt-out. */
+  readonly isChosen?: true;
+  /** The operator should close the gap by itself. */
+  readonly awaitsPolicy?: true;
+  /** The workload has a row only because it is broken. */
+  readonly readsNoConfig?: true;
+};
 export type ProtectionRow = {
   readonly namespace: string;
   /** As kubectl names it: `deployment/web`. */
@@ -43,19 +50,8 @@ export type ProtectionRow = {
   /** One entry for each of its policies. Absent outside a fleet. */
   readonly fleet?: readonly FleetPlace[];
   /** What is broken now, and the command that says more. */
-  readonly problem: {
-    readonly isDown: boolean;
-    readonly message: string;
-    readonly command: string;
-  } | null;
-  readonly gap: {
-    readonly message: string;
-    readonly command: string;
-    readonly isChosen?: true;
-    readonly awaitsPolicy?: true;
-    /** The workload has a row only because it is broken. */
-    readonly readsNoConfig?: true;
-  } | null;
+  readonly problem: (Advice & { readonly isDown: boolean }) | null;
+  readonly gap: Gap | null;
   /** The gaps that stay even if every pod is pinned or has the sidecar. */
   readonly blindSpots: readonly string[];
   /** False if the workload's pod template is not known. */

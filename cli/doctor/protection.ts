@@ -20,6 +20,7 @@ import {
   describeWorkload,
   findProblem,
   hasTemplate,
+  type ListedWorkload,
   readWorkload,
 } from './describe-workload.ts';
 import { readJobs } from './jobs.ts';
@@ -30,7 +31,6 @@ import { findApiReads } from './workload-gaps.ts';
 
 const MAX_NAMESPACES_AT_ONCE = 16;
 
-type ListedWorkload = ReturnType<typeof readWorkload>;
 type WorkloadWithPods = ListedWorkload & Pick<WorkloadState, 'pods' | 'classOf'>;
 
 /** Leaves out the namespaces of {@link listExcludedNamespaces}. */

@@ -3,7 +3,7 @@
 import type { CoreV1Event } from '@kubernetes/client-node';
 import { SCRAPE_REFUSED, SCRAPE_REPORT_MS } from '../../lib/http/metrics-token.ts';
 import type { ApiJson } from '../../lib/kube/api-types.ts';
-import { type Kube, pathIn } from '../../lib/kube/client.ts';
+import { EVENTS, type Kube, pathIn } from '../../lib/kube/client.ts';
 import { escaped } from '../../lib/text/one-line.ts';
 import { listAll } from '../cluster/cluster.ts';
 import type { Operator } from '../cluster/operators.ts';
@@ -18,7 +18,7 @@ export async function checkScrapes(
   { namespace, name }: Pick<Operator, 'namespace' | 'name'>,
   now: number,
 ): Promise<readonly Finding[]> {
-  const path = pathIn({ apiVersion: 'v1', plural: 'events' }, namespace);
+  const path = pathIn(EVENTS, namespace);
   const query = { fieldSelector: `reason=${SCRAPE_REFUSED}` };
   const readIfRecent = ({ lastTimestamp = '', message = '' }: ApiJson<CoreV1Event>) =>
     now - Date.parse(lastTimestamp) < 2 * SCRAPE_REPORT_MS ? [escaped(message)] : [];

@@ -6,11 +6,7 @@
 
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { parseSourceKey } from '../../crds/source.ts';
-import {
-  type Deliveries,
-  type DeliveryInput,
-  harmOfReplacing,
-} from '../../lib/delivery/choose-deliveries.ts';
+import { type Deliveries, harmOfReplacing } from '../../lib/delivery/choose-deliveries.ts';
 import { chooseWithoutHandle } from '../../lib/delivery/policy-deliveries.ts';
 import { profilesOfClass, recognizePrograms } from '../../lib/delivery/recognize-programs.ts';
 import { alwaysReplacesPods, isGenerated, takesNoPods } from '../../lib/inject/claim.ts';
@@ -21,22 +17,15 @@ import { sourceFor } from '../../lib/sources/names.ts';
 import { indexReferences } from '../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../lib/sources/source-cache.ts';
 import { DELIVERY_ANNOTATION } from '../../lib/workloads/pod-marks.ts';
-import type { Workload } from '../../lib/workloads/workloads.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { formatWorkload } from '../cluster/workloads.ts';
 import type { Surroundings } from '../manifests/surroundings.ts';
-import type { LabelPreview } from '../preview/label.ts';
+import { type ListedWorkload } from './describe-workload.ts';
 import type { ProtectionRow, WorkloadState } from './protection-row.ts';
 import { gapIn } from './workload-gaps.ts';
 
-type PinnedWorkload = Pick<
-  WorkloadState,
-  'namespace' | 'workload' | 'policies' | 'pods' | 'classOf'
-> & {
-  readonly limits: Workload;
-  readonly inputIn: (className: string, surroundings: Surroundings) => DeliveryInput;
-  readonly previewIn: (surroundings: Surroundings) => LabelPreview | undefined;
-};
+type PinnedWorkload = Omit<ListedWorkload, 'template' | 'wanted'> &
+  Pick<WorkloadState, 'policies' | 'pods' | 'classOf'>;
 
 /** Null if no pod is stranded. `readSurroundings` is called only if some may be. */
 export async function findStrandedPods(

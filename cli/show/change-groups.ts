@@ -64,23 +64,23 @@ export function groupChanges(
     if (first === undefined) return [];
     const { fleet } = first;
     const source = listedAs(first.change);
-    const readers = policies.filter(({ status }) => {
-      const record = status?.memory?.fleet;
-      return record?.name === fleet && readsListed(record, source);
-    });
+    const readers = selectReaders(policies, fleet, source);
     const qualify = (key: string) =>
       scopesByAddress.get(key)?.some((it) => it.scope !== scope) ? `${key}@${scope}` : key;
     return splitIntoCommits(ofSource)
       .filter((changes) => changes.some(isWanted))
       .map((changes) => {
-        return {
-          addresses: chooseAddresses(changes).map(qualify),
-          fleet,
-          source,
-          changes,
-          readers,
-        };
+        const addresses = chooseAddresses(changes).map(qualify);
+        return { addresses, fleet, source, changes, readers };
       });
+  });
+}
+
+/** The policies of a fleet that read one of its listed sources. */
+export function selectReaders(policies: readonly ReloadPolicy[], fleet: string, source: string) {
+  return policies.filter(({ status }) => {
+    const record = status?.memory?.fleet;
+    return record?.name === fleet && readsListed(record, source);
   });
 }
 
