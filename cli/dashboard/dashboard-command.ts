@@ -9,7 +9,7 @@ import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { PODS, POLICIES, pathIn } from '../../lib/kube/client.ts';
 import { reasonOf } from '../../lib/text/one-line.ts';
 import { Problem } from '../../lib/text/problem.ts';
-import { type RawPod, stripPod } from '../../lib/workloads/pods.ts';
+import { stripPod } from '../../lib/workloads/pods.ts';
 import { type Cluster, listAll } from '../cluster/cluster.ts';
 import { indexReloads, listPolicies, listPoliciesIn, listReloads } from '../cluster/objects.ts';
 import { indexPods, readReports, withReports } from '../cluster/pods.ts';
@@ -107,7 +107,7 @@ async function readView(cluster: Cluster, everywhere: boolean) {
   const [policies, reloadsOf, podsOf] = await Promise.all([
     listPolicies(cluster, { everywhere }),
     listReloads(cluster, { everywhere }).then(indexReloads),
-    listAll(kube, podsPath, (pod: RawPod) => stripPod(pod)).then(indexPods, toProblem),
+    listAll(kube, podsPath, stripPod).then(indexPods, toProblem),
   ]);
   const observe = async (policy: ReloadPolicy) => {
     if (podsOf instanceof Problem) return podsOf;
@@ -124,11 +124,9 @@ async function readView(cluster: Cluster, everywhere: boolean) {
 
 /** Throws if the policies cannot be listed. The watches report their errors only on the page. */
 async function checkAccess({ kube, namespace }: Cluster, everywhere: boolean, signal: AbortSignal) {
+  const path = pathIn(POLICIES, everywhere ? null : namespace);
   try {
-    await kube.list(pathIn(POLICIES, everywhere ? null : namespace), {
-      query: { limit: 1 },
-      signal,
-    });
+    await kube.list(path, { query: { limit: 1 }, signal });
   } catch (error) {
     if (!signal.aborted) throw error;
   }

@@ -78,20 +78,16 @@ const READINESS_FAILURES = ['PodRestarted', 'PodNotReady', 'Undecided'];
 function readinessView(status: Status): GateView {
   const failure = lastFailure(status);
   const { podFailures } = rememberedIn(status);
-  if (failure && READINESS_FAILURES.includes(failure.reason))
-    return {
-      name: 'readiness',
-      verdict: 'Fail',
-      message: oneLine(toFailureProse(failure.message, podFailures, status.memory)),
-      line: null,
-    };
-  const verdict = status.candidateRevision && status.bakeStartTime ? 'Pass' : null;
-  return {
+  const view = (verdict: string | null, message: string): GateView => ({
     name: 'readiness',
     verdict,
-    message: 'always on: every pod stays Ready through the bake',
+    message,
     line: null,
-  };
+  });
+  if (failure && READINESS_FAILURES.includes(failure.reason))
+    return view('Fail', oneLine(toFailureProse(failure.message, podFailures, status.memory)));
+  const verdict = status.candidateRevision && status.bakeStartTime ? 'Pass' : null;
+  return view(verdict, 'always on: every pod stays Ready through the bake');
 }
 
 /**

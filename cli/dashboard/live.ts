@@ -40,22 +40,7 @@ export type LiveView = Notices & {
   readonly readAt: number | null;
 };
 
-export type Live = {
-  /** True once the first lists have arrived or failed, or OTHER_LISTS_WAIT_MS has passed. */
-  readonly isKnown: () => boolean;
-  /** Resolves when the first lists have all arrived. Null from then on. */
-  readonly firstLists: () => Promise<unknown> | null;
-  /** The current data of the page. */
-  readonly currentView: () => LiveView;
-  readonly policies: () => readonly ReloadPolicy[];
-  readonly findPolicy: (namespace: string, name: string) => ReloadPolicy | undefined;
-  /** Undefined unless the watch of pods works. */
-  readonly findPods: (policy: ReloadPolicy) => readonly Pod[] | undefined;
-  /** Oldest first. */
-  readonly reloads: (namespace: string) => readonly Reload[];
-  /** Resolves at the next change. */
-  readonly changed: () => Promise<void>;
-};
+export type Live = ReturnType<typeof watchCluster>;
 
 /** The interval between reads of logs while a page is open. */
 export const POLL_INTERVAL_MS = 1000;
@@ -78,7 +63,7 @@ export function watchCluster(
   namespace: string | null,
   signal: AbortSignal,
   isPageOpen: () => boolean,
-): Live {
+) {
   let nextChange = Promise.withResolvers<void>();
   const onChange = () => {
     nextChange.resolve();
@@ -110,8 +95,7 @@ export function watchCluster(
     log: SILENT,
   });
   const policies = watch<ReloadPolicy, ReloadPolicy>(POLICIES, withLeanMetadata);
-  const effectivePolicies = () =>
-    policies.list().map((policy) => withEffectiveSpec(policy, classes.get));
+
   const reloads = watch<Reload, Reload>(RELOADS, withLeanMetadata);
   const pods = watch<RawPod, Pod>(PODS, stripPod);
   // A failed list is ignored here: `health()` reports it.
@@ -130,7 +114,8 @@ export function watchCluster(
   const charts = createGateLines(kube);
   const targets = () => {
     const podsOf = indexPods(pods.list());
-    return effectivePolicies().map((policy) => ({ policy, pods: podsOf(policy) }));
+    const effective = policies.list().map((policy) => withEffectiveSpec(policy, classes.get));
+    return effective.map((policy) => ({ policy, pods: podsOf(policy) }));
   };
   const pollLogsAndCharts = async () => {
     while (!signal.aborted) {
@@ -180,25 +165,31 @@ export function watchCluster(
     });
   };
   return {
+    /** True once the first lists have arrived or failed, or OTHER_LISTS_WAIT_MS has passed. */
     isKnown: () =>
       isWaitOver ||
       policies.health().failing !== null ||
       stores.every((it) => it.isSynced() || it.health().failing !== null),
+    /** Resolves when the first lists have all arrived. Null from then on. */
     firstLists: () => (stores.every((it) => it.isSynced()) ? null : firstLists),
-    currentView: () => ({
+    /** The current data of the page. */
+    currentView: (): LiveView => ({
       policies: viewPolicies().toSorted(byUrgency),
       changes: viewGroups(groupChanges(policies.list())),
       ...readHealth(),
       ...notices,
     }),
-    policies: effectivePolicies,
-    findPolicy: (policyNamespace, name) => {
+    findPolicy: (policyNamespace: string, name: string) => {
       const policy = policies.list(policyNamespace).find((it) => it.metadata.name === name);
       return policy && withEffectiveSpec(policy, classes.get);
     },
-    findPods: ({ metadata, spec }) =>
+    /** Undefined unless the watch of pods works. */
+    findPods: ({ metadata, spec }: ReloadPolicy) =>
       pods.isCurrent() ? selectPods(pods.list(metadata.namespace), spec) : undefined,
-    reloads: (reloadNamespace) => reloads.list(reloadNamespace).toSorted(byAge),
+    /** Oldest first. */
+    reloads: (reloadNamespace: string): readonly Reload[] =>
+      reloads.list(reloadNamespace).toSorted(byAge),
+    /** Resolves at the next change. */
     changed: () => nextChange.promise,
   };
 }

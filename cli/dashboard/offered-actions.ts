@@ -6,7 +6,7 @@
 import type { Reload } from '../../crds/reload.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { toSentence, withPeriod } from '../../lib/model/clauses.ts';
-import { previewAction } from '../actions/preview.ts';
+import { type ActionPreview, previewAction } from '../actions/preview.ts';
 import { isRolloutPaused } from '../actions/request.ts';
 
 export type OfferedAction = {
@@ -27,11 +27,7 @@ export type OfferedAction = {
  * The rollout and the revision that the person saw. A policy that is made anew counts its rollouts
  * from 1 again, and has another `uid`.
  */
-type ActionTarget = {
-  readonly uid: string;
-  readonly rollout: number;
-  readonly revision: string;
-};
+type ActionTarget = ActionPreview['target'] & { readonly uid: string };
 
 export type Right = 'create reloadrequests' | 'patch namespaces';
 

@@ -21,9 +21,7 @@ type Cell = {
  * `failing` says why nothing is known of the cluster. `cells` has its policies, by
  * `NAMESPACE/NAME`.
  */
-type Column = {
-  readonly context: string;
-  readonly failing: string | null;
+type Column = Omit<ContextPolicies, 'policies'> & {
   readonly cells: Readonly<Record<string, Cell>>;
 };
 
