@@ -119,10 +119,11 @@ export function multiClusterCommand<O extends object>(
 }
 
 async function runOnContexts<O>(
-  { args, options }: CommandInput<O & ContextsFlags>,
+  input: CommandInput<O & ContextsFlags>,
   { open, end, progressScreen }: CommandContext,
   run: (call: ContextsCall<O>) => Promise<Outcome>,
 ): Promise<Outcome> {
+  const { options } = input;
   const typed = options.contexts?.split(',') ?? (await allContexts(options));
   const names = [...new Set(typed)].map((name) => name.trim());
   // An empty name would select the current context, and an empty list would report success without
@@ -146,14 +147,7 @@ async function runOnContexts<O>(
     };
   });
   try {
-    return await run({
-      args,
-      options,
-      clusters,
-      screen: createScreen(),
-      print: end,
-      progressScreen,
-    });
+    return await run({ ...input, clusters, screen: createScreen(), print: end, progressScreen });
   } catch (error) {
     return toFailure(error);
   } finally {

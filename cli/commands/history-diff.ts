@@ -53,12 +53,9 @@ export const history = clusterCommand<{
     );
     const text = renderStructured(asList(rollouts), output);
     if (text !== null) return done(text);
-    if (rollouts.length > 0)
-      return done(
-        renderRollouts(rollouts, { wide: output === 'wide', now: Date.now() }),
-        ...noteHeldEdit(policy),
-      );
-    return done('', `no rollouts of ${name} are recorded`, ...noteHeldEdit(policy));
+    const notes = noteHeldEdit(policy);
+    if (rollouts.length === 0) return done('', `no rollouts of ${name} are recorded`, ...notes);
+    return done(renderRollouts(rollouts, { wide: output === 'wide', now: Date.now() }), ...notes);
   },
 );
 
@@ -106,15 +103,13 @@ async function diffLastEdit(cluster: Cluster, typed: string, { paint }: Screen):
     );
   };
 
+  const showRollout = async (from: string | undefined, to: string, rollout: number) =>
+    show(from, to, await readRolloutDiff(cluster, policy, rollouts, rollout));
   const isRestart =
     candidateRevision === stable &&
     !rememberedIn(status).releases.some((it) => it.rollout === status.rollout);
   if (candidateRevision !== undefined && !isRestart)
-    return show(
-      stable,
-      candidateRevision,
-      await readRolloutDiff(cluster, policy, rollouts, status.rollout ?? 0),
-    );
+    return await showRollout(stable, candidateRevision, status.rollout ?? 0);
   const hasEdit = sourceRevision !== stable;
   const last = rollouts.findLast(({ spec, status: record }) =>
     hasEdit
@@ -129,9 +124,5 @@ async function diffLastEdit(cluster: Cluster, typed: string, { paint }: Screen):
       await readPendingDiff(cluster, policy),
     );
   if (last?.from === undefined) return done('', `no edit of ${metadata.name} is recorded`);
-  return show(
-    last.from,
-    last.revision,
-    await readRolloutDiff(cluster, policy, rollouts, last.rollout),
-  );
+  return await showRollout(last.from, last.revision, last.rollout);
 }

@@ -18,7 +18,7 @@ import {
 import type { Cluster } from '../cluster/cluster.ts';
 import { listPolicies } from '../cluster/objects.ts';
 import { listStartOnly } from '../cluster/reads.ts';
-import { findWorkload, parseWorkload } from '../cluster/workloads.ts';
+import { findWorkload, type NamedWorkload, parseWorkload } from '../cluster/workloads.ts';
 import {
   type FileOptions,
   fileOption,
@@ -99,7 +99,7 @@ export const init = filesOrClusterCommand<InitOptions>(
     }
     // The printed policy must also cover a Secret that is created later.
     const surroundings = { ...(await readSurroundings(cluster, namespace)), hasAllSecrets: false };
-    const startOnly = await readStartOnly(cluster, workload.kind, workload);
+    const startOnly = await readStartOnly(cluster, workload);
     return proposePolicy(workload.kind, workload, surroundings, options.httpGate, startOnly);
   },
 );
@@ -107,8 +107,7 @@ export const init = filesOrClusterCommand<InitOptions>(
 /** The sidecars of the workload's present policy may know keys that a reload does not read. */
 async function readStartOnly(
   cluster: Cluster,
-  kind: WorkloadKind,
-  { metadata, spec }: RawWorkload,
+  { kind, metadata, spec }: NamedWorkload,
 ): Promise<readonly SourceKey[]> {
   const pods = {
     labels: spec?.template?.metadata?.labels ?? {},
@@ -176,10 +175,8 @@ export function proposePolicy(
       ...fields,
       ...(httpGate && { gates: { ...fields.gates, http } }),
     };
-    return {
-      ...done(printYaml({ apiVersion: API_VERSION, kind: 'ReloadPolicy', metadata, spec })),
-      stderr: [...notes, ...noteStartOnly(startOnly)],
-    };
+    const policy = printYaml({ apiVersion: API_VERSION, kind: 'ReloadPolicy', metadata, spec });
+    return done(policy, ...notes, ...noteStartOnly(startOnly));
   };
 
   const chosen = httpGate

@@ -184,8 +184,8 @@ async function leaveToPerson(
 }
 
 function hasFinishedPinning(status: ReloadPolicyStatus): boolean {
-  if (status.reasons?.some(({ reason }) => reason === 'Pinning')) return false;
-  if (status.reasons?.some(({ reason }) => reason === 'AwaitingScaleUp')) return true;
+  if (hasReason({ status }, 'Pinning')) return false;
+  if (hasReason({ status }, 'AwaitingScaleUp')) return true;
   // Use the planner's own phase. `status.phase` also reflects unmanaged and failing pods, so it
   // may not become Healthy even though the pinning is complete.
   if (progressOf(status)?.phase === 'Healthy') return true;

@@ -103,6 +103,8 @@ export const plan = clusterCommand<Options>(
       (options.check ? await runChecker(cluster, policy, pods, proposedContents) : null);
     const stderr =
       preflightFailure === null ? [] : [`preflight would block this edit: ${preflightFailure}`];
+    const isProposed = (revision = '') =>
+      hasSameContent(cluster, sourcesByRevision.get(revision), proposedContents);
     const text = renderPlan({
       policy,
       deliveries,
@@ -114,17 +116,8 @@ export const plan = clusterCommand<Options>(
       sourceDiff: renderChanges(stableContents, proposedContents, screen.paint),
       changedKeys: listChangedKeys(stableContents, proposedContents),
       forbiddenSources,
-      quarantineMessage: await findQuarantineMessage(
-        cluster,
-        policy,
-        sourcesByRevision,
-        proposedContents,
-      ),
-      isCandidate: await hasSameContent(
-        cluster,
-        sourcesByRevision.get(policy.status?.candidateRevision ?? ''),
-        proposedContents,
-      ),
+      quarantineMessage: await findQuarantineMessage(policy, isProposed),
+      isCandidate: await isProposed(policy.status?.candidateRevision),
       olderPolicy: findOlderPolicy(policy, pods, policies),
       reloads: rolloutsOf(policy.metadata.name, reloads),
       now: Date.now(),
@@ -155,24 +148,16 @@ function specAsFile({ kind, metadata: { name }, spec }: ReloadPolicy): Comparabl
   };
 }
 
-type SourcesByRevision = ReadonlyMap<string, readonly SourceRef[]>;
-
 /**
  * Says why this content failed before, or returns null if it is not in quarantine. Bytes are
  * compared, because a revision's name is a keyed digest, and only the operator has the key.
  */
 async function findQuarantineMessage(
-  cluster: Cluster,
   { status }: ReloadPolicy,
-  sourcesByRevision: SourcesByRevision,
-  contents: readonly SourceContent[],
+  isProposed: (revision: string) => Promise<boolean>,
 ): Promise<string | null> {
   for (const { revision, message } of status?.quarantined ?? [])
-    if (
-      revision !== status?.stableRevision &&
-      (await hasSameContent(cluster, sourcesByRevision.get(revision), contents))
-    )
-      return message;
+    if (revision !== status?.stableRevision && (await isProposed(revision))) return message;
   return null;
 }
 
@@ -185,14 +170,8 @@ async function hasSameContent(
   revision: readonly SourceRef[] | undefined,
   contents: readonly SourceContent[],
 ): Promise<boolean> {
-  const revisionContents = await readRemainingContents(cluster, revision ?? []).catch(
-    nullIf('Forbidden'),
-  );
-  return (
-    revisionContents !== null &&
-    revisionContents.length > 0 &&
-    listChanges(revisionContents, contents).length === 0
-  );
+  const stored = await readRemainingContents(cluster, revision ?? []).catch(nullIf('Forbidden'));
+  return stored !== null && stored.length > 0 && listChanges(stored, contents).length === 0;
 }
 
 /**

@@ -83,10 +83,15 @@ export function namesChange({ args: [name = ''] }: ClusterCall<object>): boolean
   return name.startsWith(CHANGE_PREFIX);
 }
 
-export async function steerChange(
+/** For `change/NAME`, the command steers that shared change. For any other name, it calls `run`. */
+export function orSharedChange<O extends SteerOptions>(
   verb: GroupVerb,
-  call: ClusterCall<SteerOptions>,
-): Promise<Outcome> {
+  run: (call: ClusterCall<O>) => Promise<Outcome>,
+) {
+  return (call: ClusterCall<O>) => (namesChange(call) ? steerChange(verb, call) : run(call));
+}
+
+async function steerChange(verb: GroupVerb, call: ClusterCall<SteerOptions>): Promise<Outcome> {
   const { cluster, args, options, print } = call;
   const misplaced = SINGLE_POLICY_OPTIONS.find((it) => it in options);
   if (misplaced) return misused(`--${misplaced} needs one workload: leave it out for ${args[0]}`);

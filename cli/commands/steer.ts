@@ -36,7 +36,7 @@ import { annotateFreeze, requireNamespace } from '../cluster/operators.ts';
 import { estimateRollout } from '../show/estimate.ts';
 import { done, type Outcome, refused } from '../terminal/outcome.ts';
 import { clusterCommand, multiClusterCommand } from './command.ts';
-import { namesChange, steerChange, YES } from './shared-change.ts';
+import { orSharedChange, YES } from './shared-change.ts';
 
 /** The reason is shown next to the action in the Reload, in Events and in the policy's status. */
 const REASON = new Option(
@@ -88,16 +88,13 @@ export const approve = clusterCommand<WithReason & { readonly wave?: number }>(
       YES,
     ],
   },
-  async (call) => {
-    if (namesChange(call)) return await steerChange('approve', call);
-    const { cluster, args, options } = call;
-    const [name = ''] = args;
+  orSharedChange('approve', async ({ cluster, args: [name = ''], options }) => {
     const policy = await getPolicy(cluster, name);
     const wave = options.wave ?? nextWave(policy);
     const fields = { wave, ...reasonField(options) };
     const successText = withHolds(`may open wave ${wave}`, describeRemainingHolds(policy));
     return await requestAction(cluster, policy, 'Approve', fields, successText);
-  },
+  }),
 );
 
 export const pause = clusterCommand<WithReason>(
@@ -170,11 +167,9 @@ export const abort = clusterCommand<WithReason>(
     example: "kubectl reload abort web --reason 'wrong cluster'",
     options: [REASON, YES],
   },
-  async (call) => {
-    if (namesChange(call)) return await steerChange('abort', call);
-    const { cluster, args, options } = call;
-    return await abortRollout(cluster, await getPolicy(cluster, args[0] ?? ''), options);
-  },
+  orSharedChange('abort', async ({ cluster, args: [name = ''], options }) =>
+    abortRollout(cluster, await getPolicy(cluster, name), options),
+  ),
 );
 
 function abortRollout(
@@ -238,9 +233,7 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
       YES,
     ],
   },
-  async (call) => {
-    if (namesChange(call)) return await steerChange('undo', call);
-    const { cluster, args, options } = call;
+  orSharedChange('undo', async ({ cluster, args, options }) => {
     const { to: typedRevision, now: skipWaits, reason = 'no reason given' } = options;
     const policy = await getPolicy(cluster, args[0] ?? '');
     const { name } = policy.metadata;
@@ -265,7 +258,7 @@ export const undo = clusterCommand<WithReason & { readonly to?: string; readonly
     if (candidate !== null && to === undefined)
       return await abortRollout(cluster, policy, { reason });
     return await goBack(cluster, policy, { to, skipWaits, reason });
-  },
+  }),
 );
 
 type UndoOptions = {
@@ -342,9 +335,7 @@ export const retry = clusterCommand<RetryOptions>(
       YES,
     ],
   },
-  async (call) => {
-    if (namesChange(call)) return await steerChange('retry', call);
-    const { cluster, args, options } = call;
+  orSharedChange('retry', async ({ cluster, args, options }) => {
     const { reason, policy: typedPolicy } = options;
     // The argument names a policy or a workload. If neither matches, it is taken as a revision.
     const [typed = ''] = args;
@@ -376,7 +367,7 @@ export const retry = clusterCommand<RetryOptions>(
     if (answer.exitCode !== 0 || !isOpen || !isRolloutPaused(owner)) return answer;
     const note = `The rollout stays paused. To continue: kubectl reload resume ${owner.metadata.name}`;
     return { ...answer, stderr: [...answer.stderr, note] };
-  },
+  }),
 );
 
 /** The dashboard's buttons run these commands. */

@@ -8,7 +8,7 @@ import { millis } from '../../crds/duration.ts';
 import type { ReloadPolicy } from '../../crds/reload-policy.ts';
 import { explain, isCauseInLog, listLines } from '../../lib/policy/explain.ts';
 import { type AwaitedEdit, isSameEdit, readEdit } from '../cluster/awaited-edit.ts';
-import { type Cluster, isRetryable, poll, waitUntil } from '../cluster/cluster.ts';
+import { isRetryable, poll, waitUntil } from '../cluster/cluster.ts';
 import { readExplanation } from '../cluster/failure.ts';
 import { getPolicy, resolvePolicy } from '../cluster/objects.ts';
 import {
@@ -80,17 +80,19 @@ export const wait = multiClusterCommand<Options>(
     exitCodes:
       '0 all pods run the edit, or the workload is scaled to zero and nothing has tried it; 1 the edit failed, here or earlier in its fleet, or was undone, or pods fail, or the verdict could not be read, as after a connection or login error; 2 the command line is wrong; 3 some pods are not known to run the edit (see --allow-unconfirmed); 4 a later edit has replaced this one; 5 nothing has judged the edit, because the pods are not protected or its source is Live (see also --require-gate); 6 --timeout has passed (this does not stop the rollout); 7 the edit passed with more errors or a higher latency than on stable (nothing was rolled back; see --allow-more-errors); 8 some pods lack the edit until they restart (see --allow-pending-restart).',
   },
-  (call) => waitInCluster(call, new AbortController(), createProgressView(call.progressScreen)),
+  (call) => {
+    const view = createProgressView(call.progressScreen);
+    return waitInCluster({ ...call, failure: new AbortController(), view });
+  },
   (call) => {
     const failure = new AbortController();
     // Several clusters cannot redraw one terminal, so each prints lines.
     const screen = call.progressScreen && { ...call.progressScreen, rows: null };
     return runInEach(call, (each, context) => {
-      const { show, clear } = createProgressView(screen);
-      return waitInCluster(each, failure, {
-        show: (pending) => show(pending.map((it) => ({ ...it, name: `${context}: ${it.name}` }))),
-        clear,
-      });
+      const view = createProgressView(screen);
+      const show: ProgressView['show'] = (pending) =>
+        view.show(pending.map((it) => ({ ...it, name: `${context}: ${it.name}` })));
+      return waitInCluster({ ...each, failure, view: { ...view, show } });
     });
   },
 );
@@ -99,19 +101,17 @@ export const wait = multiClusterCommand<Options>(
  * With `--contexts`, all clusters share `failure`, which is aborted when the edit fails in any of
  * them. Clusters later in the pipeline will never get that edit, so the wait for them ends too.
  */
-async function waitInCluster(
-  call: ClusterCall<Options>,
-  failure: AbortController,
-  view: ProgressView,
-): Promise<Outcome> {
+type WaitCall = ClusterCall<Options> & {
+  readonly failure: AbortController;
+  readonly view: ProgressView;
+};
+
+async function waitInCluster(call: WaitCall): Promise<Outcome> {
   const { release } = call.options;
   const hasName = call.args.length > 0;
   if (hasName === (release !== undefined)) return misused('give either a name or --release');
-  const outcome =
-    release === undefined
-      ? waitForPolicy(call, failure, view)
-      : waitForRelease(call, release, failure, view);
-  return await outcome.finally(view.clear);
+  const outcome = release === undefined ? waitForPolicy(call) : waitForRelease(call, release);
+  return await outcome.finally(call.view.clear);
 }
 
 const RELEASE_POLL_MS = 1000;
@@ -130,13 +130,8 @@ function showOutages(hasEnded: () => Promise<boolean>, name: string, view: Progr
 }
 
 /** Ends at the first failure, or when no workload is left to wait for. */
-async function waitForRelease(
-  call: ClusterCall<Options>,
-  release: string,
-  failure: AbortController,
-  view: ProgressView,
-): Promise<Outcome> {
-  const { cluster, options } = call;
+async function waitForRelease(call: WaitCall, release: string): Promise<Outcome> {
+  const { cluster, options, failure, view } = call;
   let workloads: readonly WorkloadProgress[] = [];
   const has = (kind: Progress['kind']) => workloads.some(({ progress }) => progress.kind === kind);
   const hasEnded = async () => {
@@ -153,7 +148,7 @@ async function waitForRelease(
     const failed = workloads.filter(({ progress }) => progress.kind === 'failed');
     return refused((await Promise.all(failed.map((it) => explainFailure(call, it)))).flat());
   }
-  const outcomes = workloads.map((it) => toOutcome(it, options, failure));
+  const outcomes = workloads.map((it) => toOutcome(it, call));
   return {
     exitCode: WORST_FIRST.find((code) => outcomes.some((it) => it.exitCode === code)) ?? 0,
     stdout: outcomes.map((it) => it.stdout).join(''),
@@ -193,9 +188,7 @@ async function explainFailure(
 }
 
 /** The result of the latest poll. */
-type WaitState = {
-  readonly policy: ReloadPolicy | null;
-  readonly progress: Progress;
+type WaitState = Pick<WorkloadProgress, 'policy' | 'progress'> & {
   /** Null before the first poll, and with --change. */
   readonly edit: AwaitedEdit | null;
   /** A later edit has replaced the awaited one. */
@@ -209,21 +202,17 @@ const NOT_POLLED: WaitState = {
   isSuperseded: false,
 };
 
-async function waitForPolicy(
-  call: ClusterCall<Options>,
-  failure: AbortController,
-  view: ProgressView,
-): Promise<Outcome> {
-  const { cluster, args, options } = call;
+async function waitForPolicy(call: WaitCall): Promise<Outcome> {
+  const { args, options, failure, view } = call;
   const [name = ''] = args;
-  const { timeout, change, for: goal } = options;
+  const { timeout, change } = options;
   let state = NOT_POLLED;
   const hasEnded = async () => {
     if (failure.signal.aborted) return true;
     state =
       change === undefined
-        ? await checkEdit(cluster, name, goal, state)
-        : await checkChange(cluster, name, change, goal, state);
+        ? await checkEdit(call, name, state)
+        : await checkChange(call, name, state);
     if (state.isSuperseded || !isPending(state.progress)) return true;
     view.show([{ name, ...state }]);
     return false;
@@ -241,7 +230,7 @@ async function waitForPolicy(
     failure.abort();
     return refused(await explainFailure(call, { name, policy, progress }));
   }
-  const outcome = toOutcome({ name, policy, progress }, options, failure);
+  const outcome = toOutcome({ name, policy, progress }, call);
   if (outcome.exitCode !== EXIT.timedOut || policy === null) return outcome;
   // The message of a policy that waits for a person ends with the step.
   const hasStep = progress.kind === 'waits' && explain(policy).next !== null;
@@ -250,16 +239,12 @@ async function waitForPolicy(
 }
 
 /** One poll without --change. The awaited edit is the content of the sources at the first poll. */
-async function checkEdit(
-  cluster: Cluster,
-  name: string,
-  goal: Goal,
-  previous: WaitState,
-): Promise<WaitState> {
+async function checkEdit(call: WaitCall, name: string, previous: WaitState): Promise<WaitState> {
+  const { cluster, options } = call;
   const policy = await getPolicy(cluster, name);
   const versions = await readSourceVersions(cluster, policy);
   const edit = previous.edit ?? (await readEdit(cluster, versions));
-  const progress = await judgePolicy(cluster, policy, versions, goal);
+  const progress = await judgePolicy(cluster, policy, versions, options.for);
   if (progress.kind === 'unseen') return { policy, progress, edit, isSuperseded: false };
 
   const revision = policy.status?.sourceRevision;
@@ -271,13 +256,9 @@ async function checkEdit(
  * One poll with --change, where the edit is identified by the policy's `spec.change`, such as a Git
  * commit. A missing policy is not an error, because the awaited commit may create it.
  */
-async function checkChange(
-  cluster: Cluster,
-  name: string,
-  change: string,
-  goal: Goal,
-  previous: WaitState,
-): Promise<WaitState> {
+async function checkChange(call: WaitCall, name: string, previous: WaitState): Promise<WaitState> {
+  const { cluster, options } = call;
+  const { change, for: goal } = options;
   const policy = await resolvePolicy(cluster, name);
   if (policy !== null && policy.spec.change === change) {
     const versions = await readSourceVersions(cluster, policy);
@@ -296,12 +277,8 @@ function adviseGet({ metadata: { name, namespace } }: ReloadPolicy): string {
   return `see the details with kubectl reload get ${name} -n ${namespace}`;
 }
 
-function toOutcome(
-  { name, policy, progress }: WorkloadProgress,
-  options: Options,
-  failure: AbortController,
-): Outcome {
-  const { timeout } = options;
+function toOutcome({ name, policy, progress }: WorkloadProgress, call: WaitCall): Outcome {
+  const { options, failure } = call;
   switch (progress.kind) {
     case 'succeeded':
     case 'delivered':
@@ -318,7 +295,7 @@ function toOutcome(
           `${name} is no longer being watched, because the edit failed in another context`,
         );
       return refused(
-        `${name} is still not up to date after ${timeout}: ${progress.message}`,
+        `${name} is still not up to date after ${options.timeout}: ${progress.message}`,
         EXIT.timedOut,
       );
   }
