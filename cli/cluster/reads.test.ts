@@ -83,3 +83,10 @@ for (const [command, proof] of [
     const [shown] = withReports(aPolicy(healthy, 'web', { handle }), [pod], () => logged);
     assert.deepEqual(shown?.report, { ...logged, running: { revision: 'r2', proof } });
   });
+
+test('the last choice of Auto does not seem to approve an edit that is not stable', () => {
+  const [how = ''] = sayArrivals({ ...healthy, sourceRevision: 'f'.repeat(16) }, [], {
+    auto: true,
+  });
+  assert.match(how, /^last good edit: pods replaced/);
+});

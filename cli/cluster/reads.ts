@@ -24,8 +24,11 @@ const WAYS: Readonly<Record<Arrival['way'], string>> = {
 };
 
 export function listArrivals(policy: ReloadPolicy): readonly KeyArrival[] {
-  const { reads, candidateRevision } = policy.status ?? {};
-  const arrivals = new Map(listAutoArrivals(policy).map((it) => [nameKey(it), it]));
+  const { reads, candidateRevision, stableRevision, sourceRevision } = policy.status ?? {};
+  const subject = (sourceRevision ?? stableRevision) === stableRevision ? '' : 'last good edit: ';
+  const arrivals = new Map(
+    listAutoArrivals(policy).map((it) => [nameKey(it), { ...it, how: subject + it.how }]),
+  );
   for (const file of reads?.changed ?? []) {
     const { kind, name, key, unread } = file;
     const isNews = candidateRevision !== undefined || unread > 0 || !arrivals.has(nameKey(file));

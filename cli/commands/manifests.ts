@@ -223,7 +223,7 @@ const OTHER_HANDLES = `# fileWatch is for an app that rereads its files by itsel
 # To know that an edit is valid without a new pod, add one of these to the handle:
 #   check: { container: NAME, command: [COMMAND-THAT-CHECKS-THE-CONFIG] }
 #   verify: { log: A LINE THAT ONLY A GOOD RELOAD PRINTS }
-# A wrong value can pass the probes, so let gates.http or gates.exec send a real request.
+# A wrong value can pass the probes, so keep a gate that sends a real request: gates.http or gates.exec.
 `;
 
 function rereadsByItself({ deliveries }: LabelPreview): boolean {
