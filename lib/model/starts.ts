@@ -4,6 +4,7 @@
  * pods of one template start without either. operator/plan/move/exemptions.ts decides.
  */
 
+import type { TargetPod } from './pod.ts';
 import type { Millis } from './policy.ts';
 
 /** How the pods of a policy start with its sidecar or pin. */
@@ -49,10 +50,7 @@ export type Exemption = {
 };
 
 /** The facts about a pod that show whether the sidecar or the pin keeps it from starting. */
-export type StartingPod = {
-  readonly uid: string;
-  readonly name: string;
-  readonly bornAt: Millis;
+export type StartingPod = Pick<TargetPod, 'uid' | 'name' | 'bornAt'> & {
   /** The pod has the policy's sidecar or pin. */
   readonly isManaged: boolean;
   /** Null while the pod is not Ready. */

@@ -8,11 +8,7 @@ import { hasChosenHandle } from '../inject/claim.ts';
 import { type ReloadSetup, sayHowToGetAuto } from '../model/delivery.ts';
 import { keyOfSource } from '../sources/source-cache.ts';
 
-type ChosenDelivery = {
-  readonly source: string;
-  readonly delivery: string;
-  readonly reason: string;
-};
+type ChosenDelivery = Readonly<Record<'source' | 'delivery' | 'reason', string>>;
 
 /**
  * The sources whose reload a profile judges, by the answer of the program's endpoint or by its log.
