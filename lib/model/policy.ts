@@ -136,3 +136,7 @@ export type Gate =
     }
   | { readonly kind: 'errors'; readonly name: string; readonly dryRun: boolean }
   | { readonly kind: 'job'; readonly name: string };
+
+export function isDryRun(gate: Gate): boolean {
+  return 'dryRun' in gate && gate.dryRun;
+}

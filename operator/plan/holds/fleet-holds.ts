@@ -135,28 +135,20 @@ export function listAnswers(
   });
 }
 
+const REASON_OF_ANSWER = {
+  stopped: 'FleetStopped',
+  sourceFailed: 'FleetSourceFailed',
+  stageBusy: 'AwaitingStage',
+  stageHeld: 'StageHeld',
+  notArrived: 'AwaitingArrival',
+  noPods: 'StageHasNoPods',
+} as const;
+
 /** The reasons have only stages and counts, because tenants can read them. */
 function toReason(answer: ChangeAnswer): Reason | [] {
-  switch (answer.kind) {
-    case 'go':
-      return [];
-    case 'stopped':
-      return { reason: 'FleetStopped', text: String(answer.failures) };
-    case 'sourceFailed':
-      return { reason: 'FleetSourceFailed', text: String(answer.failures) };
-    case 'stageBusy':
-      return { reason: 'AwaitingStage', text: String(answer.stage) };
-    case 'stageHeld':
-      return { reason: 'StageHeld', text: String(answer.stage) };
-    case 'notArrived':
-      return {
-        reason: 'AwaitingArrival',
-        text: String(answer.stage),
-        at: formatTime(answer.until),
-      };
-    case 'noPods':
-      return { reason: 'StageHasNoPods', text: String(answer.stage), at: formatTime(answer.until) };
-    case 'turn':
-      return { reason: 'AwaitingFleetTurn' };
-  }
+  if (answer.kind === 'go') return [];
+  if (answer.kind === 'turn') return { reason: 'AwaitingFleetTurn' };
+  const text = String('failures' in answer ? answer.failures : answer.stage);
+  if (!('until' in answer)) return { reason: REASON_OF_ANSWER[answer.kind], text };
+  return { reason: REASON_OF_ANSWER[answer.kind], text, at: formatTime(answer.until) };
 }

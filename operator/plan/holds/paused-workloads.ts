@@ -4,7 +4,7 @@
  */
 
 import type { Owner, Reason, TargetPod } from '../../../lib/model/situation.ts';
-import { firstNames } from '../../../lib/model/words.ts';
+import { firstNamesOf } from '../../../lib/model/words.ts';
 import { isNextStart, isPinnedTo, runsCandidate } from '../pods/index.ts';
 import {
   type Cause,
@@ -44,6 +44,5 @@ function holdForPods(
 }
 
 export function sayPaused(paused: readonly Owner[]): Reason | null {
-  if (paused.length === 0) return null;
-  return { reason: 'WorkloadPaused', names: firstNames(paused.map(({ name }) => name)) };
+  return paused.length === 0 ? null : { reason: 'WorkloadPaused', names: firstNamesOf(paused) };
 }

@@ -16,7 +16,7 @@ import {
   countWave,
   earliest,
   earliestAfter,
-  firstNames,
+  firstNamesOf,
   formatTime,
   sentence,
 } from '../../../lib/model/words.ts';
@@ -152,8 +152,8 @@ function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
 
   const next = withoutCandidate(view, awaited);
   // These pods may be waiting because their workload is in a rolling update of its own.
-  const rolling = next.length === 0 ? [] : rollingOwners(view).map(({ name }) => name);
-  if (rolling.length > 0) return { reason: 'ReleaseInProgress', names: firstNames(rolling) };
+  const rolling = next.length === 0 ? [] : rollingOwners(view);
+  if (rolling.length > 0) return { reason: 'ReleaseInProgress', names: firstNamesOf(rolling) };
   const yetToBeAsked = next.filter(({ asked }) => asked === null);
   return (
     whyReloadsWait(view, yetToBeAsked) ??
@@ -166,12 +166,10 @@ function sayRolling(view: ActiveView, awaited: readonly AwaitedPod[]): Reason {
 }
 
 function sayCanaryInBackOff(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {
-  const pods = awaited.map(({ pod }) => pod);
-  const names = pods
-    .filter((pod) => runsCandidate(pod, view) && hasExitedBeforeRevision(pod))
-    .map(({ name }) => name);
+  const pods = awaited.map(({ pod }) => pod).filter((pod) => runsCandidate(pod, view));
+  const names = firstNamesOf(pods.filter(hasExitedBeforeRevision));
   if (names.length === 0) return null;
-  return { reason: 'CanaryInBackOff', names: firstNames(names), revision: view.candidate };
+  return { reason: 'CanaryInBackOff', names, revision: view.candidate };
 }
 
 function saySlowCanary(view: ActiveView, awaited: readonly AwaitedPod[]): Reason | null {

@@ -12,7 +12,7 @@
  */
 
 import type { Millis, Reason, TargetPod, Uid } from '../../../lib/model/situation.ts';
-import { firstNames } from '../../../lib/model/words.ts';
+import { firstNamesOf } from '../../../lib/model/words.ts';
 import { currentHold } from '../holds/index.ts';
 import {
   ackDeadline,
@@ -130,7 +130,7 @@ export function whyReloadsWait(snapshot: Snapshot, waiting: readonly TargetPod[]
   if (waiting.some(({ ready }) => !ready)) return null;
   const unready = podsUnreadySinceStart(snapshot);
   if (unready.length < maxReloading(snapshot)) return null;
-  const names = firstNames(unready.map(({ name }) => name));
+  const names = firstNamesOf(unready);
   return { reason: 'PodsNotReady', limit: String(snapshot.policy.maxUnavailable), names };
 }
 

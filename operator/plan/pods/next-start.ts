@@ -11,7 +11,7 @@
 
 import type { Harm } from '../../../lib/model/delivery.ts';
 import type { Reason, TargetPod } from '../../../lib/model/situation.ts';
-import { firstNames } from '../../../lib/model/words.ts';
+import { firstNamesOf } from '../../../lib/model/words.ts';
 import { type ActiveSnapshot, currentRestart, type Facts, type Snapshot } from '../state/index.ts';
 import { hasLostReadiness, isCrashing } from './pod-health.ts';
 import { runsCandidate } from './pod-revision.ts';
@@ -33,8 +33,7 @@ export function sayNextStart(
   // `blocked` says why we must not replace the pod.
   const needsPerson = (pod: TargetPod) => pod.pin?.blocked != null && !runsCandidate(pod, snapshot);
   if (!waiting.every(needsPerson)) return null;
-  const names = firstNames(waiting.map(({ name }) => name));
-  return { reason: 'AwaitingNextStart', revision: candidate, names };
+  return { reason: 'AwaitingNextStart', revision: candidate, names: firstNamesOf(waiting) };
 }
 
 /**

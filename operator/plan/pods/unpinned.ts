@@ -8,7 +8,7 @@
  */
 
 import type { Millis, Reason, Revision, TargetPod } from '../../../lib/model/situation.ts';
-import { firstNames, formatTime } from '../../../lib/model/words.ts';
+import { firstNamesOf, formatTime } from '../../../lib/model/words.ts';
 import { isSince } from './state.ts';
 
 /**
@@ -43,7 +43,7 @@ export function unpinnedSince(allPods: readonly TargetPod[], since: Millis): Unp
   // after `since`, the next test is 2 minutes after that pod.
   const nextTestAt =
     newestBornAt + Math.min(MAX_PIN_RETRY_MS, Math.max(PIN_RETRY_MS, newestBornAt - since));
-  const names = firstNames(pods.map(({ name }) => name));
+  const names = firstNamesOf(pods);
   const reason: Reason = { reason: 'WebhookUnreachable', names, at: formatTime(nextTestAt) };
   return { pods, nextTestAt, reason };
 }

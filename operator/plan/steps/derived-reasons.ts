@@ -13,7 +13,7 @@ import {
   traitsOf,
 } from '../../../lib/model/reasons.ts';
 import type { NoWaves, Progress, Reason } from '../../../lib/model/situation.ts';
-import { firstNames } from '../../../lib/model/words.ts';
+import { firstNames, firstNamesOf } from '../../../lib/model/words.ts';
 import { hasOtherTemplate } from '../judge/index.ts';
 import {
   blockingReleases,
@@ -46,6 +46,9 @@ export function withoutDerived(progress: Progress): Progress {
 
 export function deriveReasons(view: View): readonly Reason[] {
   const restart = currentRestart(view.rollout);
+  // A later reconcile begins the restart. The reason `Pinning` keeps `kubectl reload pin` waiting
+  // until then.
+  const isAboutToAddSidecars = view.wantsSidecars && !isActive(view.rollout);
   return joinReasons(
     sayTrial(view),
     view.state.reasons,
@@ -55,7 +58,7 @@ export function deriveReasons(view: View): readonly Reason[] {
       ? reportIdle(view).state.reasons
       : [],
     restart === null ? [] : [restart.reason],
-    isAboutToAddSidecars(view) ? [{ reason: 'Pinning' }] : [],
+    isAboutToAddSidecars ? [{ reason: 'Pinning' }] : [],
     sayAutoRestart(view),
     sayNoWaves(view),
     sayRefusedTemplates(view),
@@ -64,14 +67,6 @@ export function deriveReasons(view: View): readonly Reason[] {
     sayLiveRefusal(view),
     sayRevoked(view, view.stable),
   );
-}
-
-/**
- * A later reconcile begins the restart. The reason `Pinning` keeps `kubectl reload pin` waiting
- * until then.
- */
-function isAboutToAddSidecars({ wantsSidecars = false, rollout }: View): boolean {
-  return wantsSidecars && !isActive(rollout);
 }
 
 /** `situation.progress` is the status before this plan, and `rollout` is the state after it. */
@@ -127,13 +122,7 @@ function sayRefusedTemplates(view: View): readonly Reason[] {
   // A StatefulSet or DaemonSet cannot create pods of its old spec, so its new pods cannot go back.
   const canGoBack = keepsOldTemplate || isSameSpec;
   const stuckPods = canGoBack ? [] : pods.filter((pod) => pod.template === template.name);
-  return [
-    {
-      reason: 'TemplateRefused',
-      text: owner.name,
-      names: firstNames(stuckPods.map(({ name }) => name)),
-    },
-  ];
+  return [{ reason: 'TemplateRefused', text: owner.name, names: firstNamesOf(stuckPods) }];
 }
 
 /** Hung pods may need their restart before anyone can fix the edit. This names the way to it. */
