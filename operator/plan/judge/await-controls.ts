@@ -9,6 +9,7 @@
  * skips the silent pods like any that are disconnected.
  */
 
+import { isDryRun } from '../../../lib/model/policy.ts';
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Millis } from '../../../lib/model/situation.ts';
 import { startedPods, unreportedPods } from '../pods/index.ts';
@@ -16,7 +17,6 @@ import { canRollBack } from '../releases/index.ts';
 import { type ActiveView, bakingSince, changesOnlySecrets } from '../state/index.ts';
 import { lacksSilentPods } from '../waves/index.ts';
 import type { Wait } from './await-pods.ts';
-import { isDryRun } from './measured-gates.ts';
 import { controlPods } from './measurements.ts';
 
 const LATE_REPORTS_MS: Millis = 300_000;

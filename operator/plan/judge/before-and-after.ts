@@ -16,7 +16,12 @@ import { latest } from '../../../lib/model/words.ts';
 import { isServing, startedPods } from '../pods/index.ts';
 import { causeOf, currentRestart, isActive, lastFailure, type Snapshot } from '../state/index.ts';
 import { ALL_AT_ONCE, openBakeMs, reachesFurther } from '../waves/index.ts';
-import { controlPods, lastComparison, MIN_JUDGED_BAKE_MS } from './measurements.ts';
+import {
+  controlPods,
+  lastComparison,
+  MIN_JUDGED_BAKE_MS,
+  measureAfterRollback,
+} from './measurements.ts';
 
 /** The pods are measured for this long after they have gone back. */
 const RECHECK_MS: Millis = 70_000;
@@ -42,21 +47,12 @@ export function planBaseline(snapshot: Snapshot): BaselinePlan | null {
 
 /** Measures the pods that have gone back. Null if there is nothing to find out. */
 export function planRecheck(snapshot: Snapshot): Measure | null {
-  const { rollout, policy, stable, now } = snapshot;
+  const { stable, now } = snapshot;
   const since = recheckBeginsAt(snapshot);
   if (since === null || stable === null || now >= since + RECHECK_MS) return null;
-  return {
-    rollout: rollout.number,
-    wave: rollout.wave,
-    since,
-    // The gate compares its `canary` with the baseline, so the pods on stable take that part here.
-    candidate: stable,
-    canary: controlPods(snapshot),
-    control: [],
-    // A `resting` gate is not measured.
-    resting: policy.gates.filter(({ kind }) => kind !== 'errors').map(({ name }) => name),
-    isAfterRollback: true,
-  };
+  // The gate compares its `canary` with the baseline, so the pods on stable take that part here.
+  const canary = controlPods(snapshot);
+  return { ...measureAfterRollback(snapshot, stable, since), canary, control: [] };
 }
 
 /**

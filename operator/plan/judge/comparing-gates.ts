@@ -25,7 +25,13 @@ import { NOTICE_MS } from '../move/index.ts';
 import { bakingSince, isInProvedLastWave, type View } from '../state/index.ts';
 import { findOpenWave, openBakeMs } from '../waves/index.ts';
 import { unjudged, verdictOf } from './create-verdict.ts';
-import { isOnAllPods, lastComparison, MIN_JUDGED_BAKE_MS, watchedSince } from './measurements.ts';
+import {
+  isOnAllPods,
+  lastComparison,
+  MIN_JUDGED_BAKE_MS,
+  measurementsOf,
+  watchedSince,
+} from './measurements.ts';
 import { wouldGetSecondTry } from './suspected-edits.ts';
 
 /** Without a second try, a suspect canary gets two bakes plus this time to finish warming up. */
@@ -37,13 +43,10 @@ const SUSPECT_MS = 90_000;
 const SCRAPE_LAG_MS = 180_000;
 
 /** Follows the table above. After a change of leader, a pass also waits for new measurements. */
-export function judgeComparison(
-  view: View,
-  gate: Gate,
-  measurements: readonly Measurement[],
-): GateVerdict {
+export function judgeComparison(view: View, gate: Gate): GateVerdict {
   const { leaderSince, rollout, now } = view;
-  const verdict = judgeLastComparison(view, gate, measurements);
+  const measurements = measurementsOf(view, gate.name);
+  const verdict = judgeLastComparison(view, gate);
   const noticedAt = verdict.kind === 'pass' ? deadNodeNoticedAt(view, measurements) : null;
   if (noticedAt !== null && now < noticedAt) {
     const message = "waiting for a canary's log, which its kubelet has not sent yet";
@@ -59,10 +62,7 @@ export function judgeComparison(
   // The pass becomes a wait, without `isUnjudged`, which only a pass may have.
   const { isUnjudged: _, ...details } = verdict;
   const waiting = { ...details, kind: 'wait', message: 'a new leader is measuring again' } as const;
-  const until = Math.max(
-    leaderSince + openBakeMs(view),
-    hasEnoughRoundsAt(view, gate, measurements),
-  );
+  const until = Math.max(leaderSince + openBakeMs(view), hasEnoughRoundsAt(view, gate));
   if (now < until) return { ...waiting, until };
   return measurements.length === 0 ? waiting : verdict;
 }
@@ -82,16 +82,14 @@ function deadNodeNoticedAt({ rollout }: View, measurements: readonly Measurement
  * Sidecars may report to a new leader so late that the bake's time is over at the first round. The
  * gate `errors` has no result in its first rounds.
  */
-function hasEnoughRoundsAt(view: View, gate: Gate, [first]: readonly Measurement[]): Millis {
+function hasEnoughRoundsAt(view: View, gate: Gate): Millis {
+  const [first] = measurementsOf(view, gate.name);
   if (gate.kind !== 'errors' || first === undefined) return 0;
   return first.at + Math.min(openBakeMs(view), MIN_JUDGED_BAKE_MS);
 }
 
-function judgeLastComparison(
-  view: View,
-  gate: Gate,
-  measurements: readonly Measurement[],
-): GateVerdict {
+function judgeLastComparison(view: View, gate: Gate): GateVerdict {
+  const measurements = measurementsOf(view, gate.name);
   const last = lastComparison(measurements);
   if (last === undefined) {
     const why = measurements.findLast((it) => it.kind === 'unknown')?.message;

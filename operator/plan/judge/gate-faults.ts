@@ -6,18 +6,12 @@
  * one. With `failures: 2`, "bad, good, bad" waits, and "bad, unknown, bad" fails.
  */
 
-import type {
-  Gate,
-  GateVerdict,
-  Measurement,
-  Situation,
-  TargetPod,
-} from '../../../lib/model/situation.ts';
+import type { Gate, GateVerdict, Measurement, TargetPod } from '../../../lib/model/situation.ts';
 import { sentence } from '../../../lib/model/words.ts';
 import { allowedFailures } from '../pods/index.ts';
 import type { View } from '../state/index.ts';
 import { unjudged, verdictOf } from './create-verdict.ts';
-import { canaryPods, hasNoValues } from './measurements.ts';
+import { canaryPods, hasNoValues, measurementsOf } from './measurements.ts';
 
 /** An HTTP gate has to ask every canary. In a larger wave, a sample of this many is enough. */
 const SAMPLE_SIZE = 256;
@@ -25,11 +19,10 @@ const SAMPLE_SIZE = 256;
 export function judgeFaults(
   view: View,
   gate: Exclude<Gate, { kind: 'errors' }>,
-  measurements: readonly Measurement[],
   last: Measurement,
 ): GateVerdict {
   // One entry for each known measurement, oldest first: its fault, or null if it was good.
-  const faults = measurements
+  const faults = measurementsOf(view, gate.name)
     .filter(({ kind }) => kind !== 'unknown')
     .map((measurement) => faultIn(gate, measurement, view));
   const fault = faults.at(-1) ?? null;
@@ -51,11 +44,7 @@ export function judgeFaults(
 }
 
 /** Why the measurement fails the gate. Null if it passes, or is unknown. */
-export function faultIn(
-  gate: Gate,
-  measurement: Measurement,
-  { policy }: Pick<Situation, 'policy'>,
-): string | null {
+export function faultIn(gate: Gate, measurement: Measurement, { policy }: View): string | null {
   switch (measurement.kind) {
     case 'unknown':
       return null;

@@ -16,8 +16,9 @@
  * | are gone after the first wave  | asks a person. All pods have the edit, and they keep it  |
  */
 
+import { isDryRun } from '../../../lib/model/policy.ts';
 import { READINESS_GATE } from '../../../lib/model/progress.ts';
-import type { Gate, GateVerdict, Measurement } from '../../../lib/model/situation.ts';
+import type { Gate, GateVerdict } from '../../../lib/model/situation.ts';
 import { areAllPodsDown, podsHealthyBefore } from '../pods/index.ts';
 import { type ActiveView, hasCandidate, type View } from '../state/index.ts';
 import { judgeComparison } from './comparing-gates.ts';
@@ -30,8 +31,7 @@ const DRY_RUN = { isUnjudged: true, isDryRun: true } as const;
 /** Judges each gate in the current bake. Unknown is neither pass nor fail. */
 export function judgeGates(view: View): readonly GateVerdict[] {
   return view.policy.gates.map((gate) => {
-    const usual = judgeGate(view, gate, measurementsOf(view, gate.name));
-    const verdict = allowForUrgency(view, gate, usual);
+    const verdict = allowForUrgency(view, gate, judgeGate(view, gate));
     // A dry run is shown, and never waited for.
     if (isDryRun(gate) && verdict.kind !== 'pass')
       return { ...verdict, kind: 'pass', message: `dry run: ${verdict.message}`, ...DRY_RUN };
@@ -52,14 +52,10 @@ export function haveFailedGatesRecovered(view: ActiveView): boolean {
     .every(({ name }) => passed.some(({ gate }) => gate === name));
 }
 
-export function isDryRun(gate: Gate): boolean {
-  return 'dryRun' in gate && gate.dryRun;
-}
-
-function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[]): GateVerdict {
+function judgeGate(view: View, gate: Gate): GateVerdict {
   // `errors` is on by default, so it must never pause an app that it cannot measure. It skips the
   // checks below.
-  if (gate.kind === 'errors') return judgeComparison(view, gate, measurements);
+  if (gate.kind === 'errors') return judgeComparison(view, gate);
 
   const needsStablePods = gate.kind === 'values' && gate.comparesControl;
   if (needsStablePods && controlPods(view).length === 0)
@@ -67,7 +63,7 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
       ? unjudged(gate, 'not judged: no pod is left to compare with')
       : verdictOf(gate, 'unknown', 'no pod is known to run stable');
 
-  const last = measurements.at(-1);
+  const last = measurementsOf(view, gate.name).at(-1);
   if (last === undefined) {
     const message = gate.kind === 'job' ? 'its Job is yet to run' : 'yet to be measured';
     return verdictOf(gate, 'wait', message);
@@ -75,9 +71,9 @@ function judgeGate(view: View, gate: Gate, measurements: readonly Measurement[])
   if (last.kind === 'unknown')
     return verdictOf(gate, last.mistake ? 'pause' : 'unknown', last.message);
   // A metrics gate may compare error rates, as `errors` does.
-  if (last.kind === 'compared') return judgeComparison(view, gate, measurements);
+  if (last.kind === 'compared') return judgeComparison(view, gate);
   // Any other measurement is checked against the gate's fixed limits.
-  return judgeFaults(view, gate, measurements, last);
+  return judgeFaults(view, gate, last);
 }
 
 /** Changes the gate's verdict if the edit is urgent. Any other edit keeps its verdict. */

@@ -6,6 +6,7 @@ import type {
   GateVerdict,
   Measurement,
   Millis,
+  Revision,
   TargetPod,
   Uid,
 } from '../../../lib/model/situation.ts';
@@ -82,4 +83,12 @@ export function isOnAllPods(snapshot: Snapshot): boolean {
 
 export function isErrorsGate({ policy }: Snapshot, { gate }: GateVerdict): boolean {
   return policy.gates.some(({ kind, name }) => kind === 'errors' && name === gate);
+}
+
+/** What the checks after a rollback share: they judge stable, and only by the gate `errors`. */
+export function measureAfterRollback(snapshot: Snapshot, stable: Revision, since: Millis) {
+  const { number: rollout, wave } = snapshot.rollout;
+  // A `resting` gate is not measured.
+  const resting = snapshot.policy.gates.flatMap((it) => (it.kind === 'errors' ? [] : it.name));
+  return { rollout, wave, since, candidate: stable, resting, isAfterRollback: true } as const;
 }

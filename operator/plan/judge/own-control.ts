@@ -30,7 +30,7 @@ import {
   recallFailure,
   type Snapshot,
 } from '../state/index.ts';
-import { canaryPods, lastComparison } from './measurements.ts';
+import { canaryPods, lastComparison, measureAfterRollback } from './measurements.ts';
 import { wouldGetSecondTry } from './suspected-edits.ts';
 
 /**
@@ -51,20 +51,14 @@ export function isOwnControl(view: ActiveView, failed: readonly GateVerdict[]): 
 export function planRecoveryCheck(snapshot: Snapshot): Measure | null {
   const check = findRecoveryCheck(snapshot);
   if (check === null) return null;
-  const { rollout, policy } = snapshot;
   const { failure, stable, since, returned, others } = check;
   const canary = returned.map(({ uid }) => uid);
   // A rejection is `Undecided`. Its pod never stopped serving, so only its log can show a recovery.
   const swaps = canary.slice(0, 1).map((uid) => ({ uid, stable, peers: [] }));
   return {
-    rollout: rollout.number,
-    wave: rollout.wave,
-    since,
-    candidate: stable,
+    ...measureAfterRollback(snapshot, stable, since),
     canary,
     control: others.map(({ uid }) => uid),
-    resting: policy.gates.filter(({ kind }) => kind !== 'errors').map(({ name }) => name),
-    isAfterRollback: true,
     // The search must not begin early, or it could miss a complaint that comes with each reload.
     ...(failure.reason === 'Undecided' ? { swaps } : { reloadedAt: since }),
   };

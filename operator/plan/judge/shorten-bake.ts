@@ -5,7 +5,7 @@
  * For example, a bake of 120 s ends after 30 s. All pods are then watched for 30 + 90 s.
  */
 
-import { MANY_PODS } from '../../../lib/model/policy.ts';
+import { isDryRun, MANY_PODS } from '../../../lib/model/policy.ts';
 import { isLastWave } from '../../../lib/model/progress.ts';
 import type { Gate, Millis, Policy, TargetPod, WaveRecord } from '../../../lib/model/situation.ts';
 import { startedPods } from '../pods/index.ts';
@@ -14,7 +14,7 @@ import { type ActiveView, bakingSince, causeOf } from '../state/index.ts';
 import { ALL_AT_ONCE, findOpenWave, openBakeMs, reachesFurther } from '../waves/index.ts';
 import { listMissingReads } from './await-reads.ts';
 import { faultIn } from './gate-faults.ts';
-import { isDryRun, judgeGates } from './measured-gates.ts';
+import { judgeGates } from './measured-gates.ts';
 import { controlPods, lastComparisons, measurementsOf } from './measurements.ts';
 
 /** How long the bake that began at `since` has to last. Infinity unless it may end early. */
