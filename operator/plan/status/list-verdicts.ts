@@ -1,7 +1,8 @@
 /** Gives each pod its verdict, and groups the pods for `status.verdicts`. */
 
 import { sayKeys } from '../../../lib/model/file-names.ts';
-import type { Millis, TargetPod } from '../../../lib/model/situation.ts';
+import type { PublicStatus } from '../../../lib/model/public-status.ts';
+import type { TargetPod } from '../../../lib/model/situation.ts';
 import {
   countPodsIn,
   VERDICTS,
@@ -25,20 +26,14 @@ import { ADVICE } from './verdict-advice.ts';
 type Facts = Omit<StatusFacts, 'verdicts'>;
 type Judged = { readonly pod: TargetPod; readonly verdict: PodVerdict };
 
-export function listVerdicts(facts: Facts): {
-  readonly verdicts: readonly VerdictGroup[];
-  readonly changesAt: Millis | null;
-} {
+export function listVerdicts(facts: Facts): Pick<PublicStatus, 'verdicts' | 'changesAt'> {
   const { situation, input } = facts;
   const edit = describeSources(facts);
-  const byCode = new Map<VerdictCode, Judged[]>();
-  for (const pod of situation.pods) {
+  const judged = situation.pods.flatMap((pod) => {
     const verdict = judgePod(pod, edit, situation);
-    if (verdict === null) continue;
-    const group = byCode.get(verdict.code);
-    if (group === undefined) byCode.set(verdict.code, [{ pod, verdict }]);
-    else group.push({ pod, verdict });
-  }
+    return verdict === null ? [] : { pod, verdict };
+  });
+  const byCode = Map.groupBy(judged, ({ verdict }) => verdict.code);
   const verdicts = (Object.keys(VERDICTS) as readonly VerdictCode[]).flatMap((code) => {
     const group = byCode.get(code);
     return group === undefined ? [] : describeGroup(code, group, facts);

@@ -39,7 +39,6 @@ import {
   type Load,
 } from '../pods/index.ts';
 import {
-  type ActiveRollout,
   type ActiveView,
   currentRestart,
   isActive,
@@ -97,12 +96,12 @@ export function chooseAutoStep(view: ActiveView, isOver: boolean): AutoStep {
  * replace its pods, too. A delete that was refused is not awaited.
  */
 function isEndingReplacement(view: ActiveView): boolean {
-  if (!isReplacedWave(view, view.rollout) || isLastWave(view.rollout)) return false;
+  if (!isReplacedWave(view) || isLastWave(view.rollout)) return false;
   const { deleteDetached } = endDetachedPods(view);
   return view.removed.some((pod) => deleteDetached.includes(pod.uid) && !pod.unreplaced);
 }
 
-function isReplacedWave({ state, candidate }: View, rollout: ActiveRollout): boolean {
+function isReplacedWave({ state, candidate, rollout }: View): boolean {
   return replacesOpenWave({ ...state, candidate, rollout: rollout.number, wave: rollout.wave });
 }
 
@@ -183,7 +182,7 @@ export function sayAutoRestart(view: View): readonly Reason[] {
   const { state, policy, rollout, candidate, replacesPods } = view;
   if (policy.auto === undefined || !replacesPods || !isActive(rollout)) return [];
   if (currentRestart(rollout) !== null) return [];
-  if (rollout.wave === 0 && isReplacedWave(view, rollout)) return [{ reason: 'ProvingFiles' }];
+  if (rollout.wave === 0 && isReplacedWave(view)) return [{ reason: 'ProvingFiles' }];
   // An only pod keeps its predecessor through the next wave.
   const hasProved = findEvidence(state, candidate)?.replacedWave?.wave === 0;
   return hasProved ? [] : [{ reason: 'ReplacingUnread' }];

@@ -52,7 +52,10 @@ export type Start = {
  * `state`: usually `view.state`, or a copy in which the caller has recorded a failure or an undo.
  */
 export function startRollout(view: View, state: State, start: Start): State {
-  const { taken, heldBack } = divideTemplates(view, start);
+  const isTaken = (release: Release) =>
+    causeOf(start).takesTemplates && rollsOutWith(view, start.revision, release);
+  const taken = unpassedReleases(view).filter(isTaken);
+  const heldBack = unpassedReleases(view).filter((it) => !isTaken(it));
   const rollout = createRollout(view, start, heldBack);
   // `trigger.renewalInterval` counts from the first of several renewals that roll out together.
   const beginsInterval = causeOf(start).renews && !joinsRunningRenewal(view);
@@ -72,13 +75,6 @@ export function startRollout(view: View, state: State, start: Start): State {
   const approval = approvalNeeded(next);
   if (approval === null) return openWave({ ...next, rollout, candidate: start.revision });
   return { ...pending, rollout: { ...rollout, pace: 'Held' }, reasons: approval };
-}
-
-function divideTemplates(view: View, start: Start) {
-  const isTaken = (release: Release) =>
-    causeOf(start).takesTemplates && rollsOutWith(view, start.revision, release);
-  const unpassed = unpassedReleases(view);
-  return { taken: unpassed.filter(isTaken), heldBack: unpassed.filter((it) => !isTaken(it)) };
 }
 
 /**
