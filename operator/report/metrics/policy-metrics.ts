@@ -86,10 +86,7 @@ function findingTimes({ waves, candidate, outcome }: Progress): Readonly<Record<
  * Example: all pods run r1 since 9:00, and a canary runs r2 since 10:00. The result is 2, since
  * 10:00, until the last pod has r2.
  */
-export function skewOf(pods: readonly TargetPod[]): {
-  readonly revisions: number;
-  readonly since: Millis | null;
-} {
+export function skewOf(pods: readonly TargetPod[]) {
   const firstSeenAt = new Map<string, Millis>();
   for (const { running } of startedPods(pods)) {
     if (running === null || running.revision === null) continue;
@@ -183,17 +180,86 @@ export function policyMetrics(metered: Metered, now: () => number) {
  */
 type Sample = readonly [value: number | null, labels?: Readonly<Record<string, string>>];
 
+type PolicyGauge = {
+  readonly labelNames?: readonly string[];
+  readonly help: string;
+  readonly samplesOf: (snapshot: PolicySnapshot, now: () => number) => readonly Sample[];
+};
+
+const GAUGES: Partial<Record<MetricName, PolicyGauge>> = {
+  current_config_version: {
+    labelNames: ['version'],
+    help: 'The stable revision of a policy, as a label; always 1.',
+    samplesOf: ({ stable }) => (stable === null ? [] : [[1, { version: stable }]]),
+  },
+  fleetreload_policy_phase: {
+    labelNames: ['phase', 'outcome'],
+    help: 'The phase of a policy and the outcome of its last rollout, as labels; always 1. Without an outcome while one is under way.',
+    samplesOf: ({ phase, outcome }) => [[1, { phase, outcome: outcome ?? '' }]],
+  },
+  fleetreload_policy_reason: {
+    labelNames: ['reason'],
+    help: 'Why a policy has its phase, as a code in a label; always 1. docs/reference/conditions.md lists the codes.',
+    samplesOf: ({ reason }) => [[1, { reason }]],
+  },
+  fleetreload_config_revisions_running: {
+    help: 'Revisions that started pods run: 1 at rest, 2 in a canary.',
+    samplesOf: (it) => [[it.revisionsRunning]],
+  },
+  fleetreload_config_skew_seconds: {
+    help: 'For how long started pods have not all been on one revision; 0 while they are.',
+    samplesOf: ({ skewedSince }, now) => [
+      [skewedSince === null ? 0 : Math.max(0, now() - skewedSince) / 1000],
+    ],
+  },
+  fleetreload_fleet_pods: {
+    labelNames: ['state'],
+    help: 'Pods, as in status.pods. The states overlap: do not add them up.',
+    samplesOf: ({ pods }) => Object.entries(pods).map(([state, count]) => [count ?? 0, { state }]),
+  },
+  fleetreload_fleet_wait_seconds: {
+    labelNames: ['fleet', 'rule'],
+    help: 'For how long a policy has been waiting for its fleet. The rule is Queue, or Stop if a person has to act. Absent unless it waits.',
+    samplesOf: ({ fleet }, now) => {
+      if (!fleet?.waits) return [];
+      const { rule, since } = fleet.waits;
+      return [[Math.max(0, now() - since) / 1000, { fleet: fleet.name, rule }]];
+    },
+  },
+  fleetreload_finding_timestamp_seconds: {
+    labelNames: ['finding'],
+    help: 'When a wave of the last rollout passed with MoreErrors, HigherLatency or a NewLogLine. Absent after a rollback.',
+    samplesOf: ({ findings }) =>
+      Object.entries(findings).map(([finding, at]) => [at / 1000, { finding }]),
+  },
+  fleetreload_refused_edit_live: {
+    help: '1 while the live sources of a policy have an edit that was refused, and no webhook answers: new pods start on it.',
+    samplesOf: (it) => [[Number(it.isRefusalLive)]],
+  },
+  fleetreload_observed_edits: {
+    labelNames: ['result'],
+    help: 'Edits of the last 30 days that a policy with mode: Observe has seen. stopped: a wave would have stopped it. passed: its pods became Ready. unknown: no pod started on it, or nobody can tell.',
+    samplesOf: ({ edits }) =>
+      edits.length === 0
+        ? []
+        : RESULTS.map((result) => [
+            edits.filter((edit) => resultOf(edit) === result).length,
+            { result },
+          ]),
+  },
+  fleetreload_rollout_step_timestamp_seconds: {
+    help: 'The last step of a rollout or of a pod; while a wave bakes, the end of the bake.',
+    samplesOf: ({ lastStepAt }) => [[lastStepAt && lastStepAt / 1000]],
+  },
+};
+
 function policyGauges(
   { gauge }: Metered,
   snapshots: ReadonlyMap<string, LabelledSnapshot>,
   now: () => number,
 ): void {
-  const register = (
-    name: MetricName,
-    labelNames: readonly string[],
-    help: string,
-    samplesOf: (it: PolicySnapshot) => readonly Sample[],
-  ) => {
+  const rows = Object.entries(GAUGES) as [MetricName, PolicyGauge][];
+  for (const [name, { labelNames = [], help, samplesOf }] of rows) {
     const metric = gauge(name, [...LABELS, ...labelNames], `${help} Leader only.`);
     // prom-client caches this field by identity, and makes a new one for each series that lacks it.
     const sharedLabels = {};
@@ -203,89 +269,12 @@ function policyGauges(
     metric.get = async () => ({
       ...(await getEmpty()),
       values: [...snapshots.values()].flatMap((snapshot) =>
-        samplesOf(snapshot).flatMap(([value, labels]) =>
+        samplesOf(snapshot, now).flatMap(([value, labels]) =>
           value === null ? [] : { value, labels: { ...snapshot.labels, ...labels }, sharedLabels },
         ),
       ),
     });
-  };
-
-  register(
-    'current_config_version',
-    ['version'],
-    'The stable revision of a policy, as a label; always 1.',
-    ({ stable }) => (stable === null ? [] : [[1, { version: stable }]]),
-  );
-  register(
-    'fleetreload_policy_phase',
-    ['phase', 'outcome'],
-    'The phase of a policy and the outcome of its last rollout, as labels; always 1. Without an outcome while one is under way.',
-    ({ phase, outcome }) => [[1, { phase, outcome: outcome ?? '' }]],
-  );
-  register(
-    'fleetreload_policy_reason',
-    ['reason'],
-    'Why a policy has its phase, as a code in a label; always 1. docs/reference/conditions.md lists the codes.',
-    ({ reason }) => [[1, { reason }]],
-  );
-  register(
-    'fleetreload_config_revisions_running',
-    [],
-    'Revisions that started pods run: 1 at rest, 2 in a canary.',
-    (it) => [[it.revisionsRunning]],
-  );
-  register(
-    'fleetreload_config_skew_seconds',
-    [],
-    'For how long started pods have not all been on one revision; 0 while they are.',
-    ({ skewedSince }) => [[skewedSince === null ? 0 : Math.max(0, now() - skewedSince) / 1000]],
-  );
-  register(
-    'fleetreload_fleet_pods',
-    ['state'],
-    'Pods, as in status.pods. The states overlap: do not add them up.',
-    ({ pods }) => Object.entries(pods).map(([state, count]) => [count ?? 0, { state }]),
-  );
-  register(
-    'fleetreload_fleet_wait_seconds',
-    ['fleet', 'rule'],
-    'For how long a policy has been waiting for its fleet. The rule is Queue, or Stop if a person has to act. Absent unless it waits.',
-    ({ fleet }) => {
-      if (!fleet?.waits) return [];
-      const { rule, since } = fleet.waits;
-      return [[Math.max(0, now() - since) / 1000, { fleet: fleet.name, rule }]];
-    },
-  );
-  register(
-    'fleetreload_finding_timestamp_seconds',
-    ['finding'],
-    'When a wave of the last rollout passed with MoreErrors, HigherLatency or a NewLogLine. Absent after a rollback.',
-    ({ findings }) => Object.entries(findings).map(([finding, at]) => [at / 1000, { finding }]),
-  );
-  register(
-    'fleetreload_refused_edit_live',
-    [],
-    '1 while the live sources of a policy have an edit that was refused, and no webhook answers: new pods start on it.',
-    (it) => [[Number(it.isRefusalLive)]],
-  );
-  register(
-    'fleetreload_observed_edits',
-    ['result'],
-    'Edits of the last 30 days that a policy with mode: Observe has seen. stopped: a wave would have stopped it. passed: its pods became Ready. unknown: no pod started on it, or nobody can tell.',
-    ({ edits }) =>
-      edits.length === 0
-        ? []
-        : RESULTS.map((result) => [
-            edits.filter((edit) => resultOf(edit) === result).length,
-            { result },
-          ]),
-  );
-  register(
-    'fleetreload_rollout_step_timestamp_seconds',
-    [],
-    'The last step of a rollout or of a pod; while a wave bakes, the end of the bake.',
-    ({ lastStepAt }) => [[lastStepAt && lastStepAt / 1000]],
-  );
+  }
 }
 
 /** Returns a function that registers a counter with the labels of a policy. */
