@@ -18,6 +18,7 @@ import type { SourceFile, SourceKind } from './content.ts';
  * kind.
  */
 type SourceObject = {
+  readonly apiVersion: 'v1';
   readonly plural: 'configmaps' | 'secrets';
   readonly filesOf: (object: SourceData) => readonly SourceFile[];
   readonly bodyOf: (files: readonly SourceFile[]) => object;
@@ -55,6 +56,7 @@ function encodeFiles(files: readonly SourceFile[], encoding: 'utf8' | 'base64') 
 const isText = ({ bytes }: SourceFile) => isUtf8(bytes);
 
 export const configMap: SourceObject = {
+  apiVersion: 'v1',
   plural: 'configmaps',
   filesOf: ({ data = {}, binaryData = {} }) => {
     const files = filesIn(data, 'utf8');
@@ -73,6 +75,7 @@ export const configMap: SourceObject = {
 };
 
 export const secret: SourceObject = {
+  apiVersion: 'v1',
   plural: 'secrets',
   filesOf: ({ data = {} }) => filesIn(data, 'base64'),
   /**
@@ -103,10 +106,7 @@ export type VersionOf = (kind: SourceKind, namespace: string, name: string) => s
  * namespace.
  */
 export function sourcePath(kind: SourceKind, namespace: string, name?: string): string {
-  return pathOf(
-    { apiVersion: 'v1', plural: kinds[kind].plural },
-    { namespace, ...(name !== undefined && { name }) },
-  );
+  return pathOf(kinds[kind], { namespace, ...(name !== undefined && { name }) });
 }
 
 /**

@@ -37,9 +37,8 @@ export function listCopies(
   namespace: string | null,
   labelSelector: string,
 ) {
-  const path = pathIn({ apiVersion: 'v1', plural: kinds[kind].plural }, namespace);
   const options = { query: { labelSelector }, metadataOnly: true };
-  return listInPages<StoredCopy>(kube, path, COPIES_PER_PAGE, options);
+  return listInPages<StoredCopy>(kube, pathIn(kinds[kind], namespace), COPIES_PER_PAGE, options);
 }
 
 /** The sources of all revisions in the policies' statuses and in the Reloads. */

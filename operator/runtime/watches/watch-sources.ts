@@ -54,10 +54,7 @@ export function watchSources(tools: WatchTools, namespaces: WatchCache<WatchedNa
    */
   const watchVersions = (kind: Source['kind']): WatchCache<string> =>
     reflectors.watch<KubeObject, string>({
-      ...inScopes(
-        { apiVersion: 'v1', plural: kinds[kind].plural },
-        watchedNamespaces(rights, kind),
-      ),
+      ...inScopes(kinds[kind], watchedNamespaces(rights, kind)),
       ...(kind === 'Secret' && { ifRefused: 'do without' }),
       metadataOnly: true,
       ...versionHandlers(kind),
