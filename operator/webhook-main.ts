@@ -171,10 +171,7 @@ function followKeys(
   /** The CA and the token for calls to the leader. Null until their Secret is read. */
   let access: { readonly ca: string; readonly token: string } | null = null;
   const firstCertificate = Promise.withResolvers<Serving>();
-  const secretNames = [
-    options.keys,
-    ...(options.certificate === null ? [] : [options.certificate]),
-  ];
+  const secretNames = [options.keys, options.certificate].filter((it) => it !== null);
   for (const name of secretNames) {
     const onTexts = (texts: SecretTexts) =>
       name === options.keys ? handleKeysSecret(texts) : useCertificate(name, texts);
@@ -223,23 +220,13 @@ function createReviewer(
   });
   const knownPolicies = (policyNamespace?: string) => policiesIn(policies.list(policyNamespace));
   const isFixed = createFixCheck({ kube, token: () => access()?.token ?? null, clock });
-  const fencing = createFencing({
-    askFence,
-    askFailing,
-    isFixed,
-    policies: knownPolicies,
-    kube,
-    now: Date.now,
-  });
+  const fenceOptions = { askFailing, isFixed, policies: knownPolicies, kube, now: Date.now };
+  const fencing = createFencing({ ...fenceOptions, askFence });
   const boundSweeper = endBounds({
-    askFailing,
-    isFixed,
-    policies: knownPolicies,
+    ...fenceOptions,
     knowsPolicies: () => reflectors.missing().length === 0,
     scopes: options.namespaces ?? [null],
-    kube,
     log,
-    now: Date.now,
   });
   const answerPod = createWebhook({
     inject: (pod, selecting, podNamespace) => {

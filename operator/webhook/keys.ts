@@ -50,16 +50,14 @@ type FollowOptions = {
  * Watches one Secret, so that a renewed certificate is served at once. A deletion of the Secret is
  * ignored.
  */
-export function followSecret({ kube, namespace, name, onTexts, log, signal }: FollowOptions): void {
+export function followSecret({ namespace, name, onTexts, ...options }: FollowOptions): void {
   reflect<KubeObject & Secret, SecretTexts>({
-    kube,
+    ...options,
     path: pathIn(SECRETS, namespace),
     query: { fieldSelector: `metadata.name=${name}` },
     strip: decodeSecret,
     onChange: ({ kind, object }) => {
       if (kind !== 'removed') onTexts(object);
     },
-    log,
-    signal,
   });
 }

@@ -47,10 +47,7 @@ export async function readOwner(
 ): Promise<PresentOwner | 'gone' | 'unknown'> {
   const resource = BUILT_IN_WORKLOADS.find(({ kind }) => kind === owner.kind);
   if (resource === undefined) return 'gone';
-  const path = pathOf(
-    { apiVersion: 'apps/v1', plural: resource.plural },
-    { namespace, name: owner.name },
-  );
+  const path = pathOf(resource, { namespace, name: owner.name });
   const raw = await kube.get<RawWorkload>(path, FULL_OBJECT).catch(() => 'unknown' as const);
   if (raw === 'unknown') return raw;
   if (raw === null || raw.metadata.deletionTimestamp !== undefined) return 'gone';

@@ -58,7 +58,7 @@ import { pinCronJobPod } from './cron-jobs.ts';
 import type { BeginDeferral } from './defer-pods.ts';
 import type { FindPolicies } from './find-policies.ts';
 import type { NoticeFixes } from './fixed-edits.ts';
-import { type Pinning, type PinRequest } from './pinning.ts';
+import type { Pinning, PinRequest, ReviewTiming } from './pinning.ts';
 import type { RefusalGuard } from './refused-pods.ts';
 import type { AskFailing } from './slots/ask-slot.ts';
 
@@ -112,8 +112,6 @@ const WATCH_LAG_MS = 100;
 const MIN_REVIEW_MS = 500;
 
 const LEFT_AS_IT_IS = 'fleet-reload leaves this pod as it is';
-
-type ReviewTiming = Required<Pick<PinRequest, 'isHurried' | 'isRepeat' | 'timeLeftMs'>>;
 
 /**
  * Returns the handler for the body of an AdmissionReview. The answer has a patch for the pod, or
@@ -329,19 +327,21 @@ async function withoutLeaderless(
   return isAway ? policies.filter((it) => !affected.includes(it)) : policies;
 }
 
+/** Allows the pod, with a patch that changes it to `pod`. */
+function allow(review: PodReview, pod: object, warning: string | null = null) {
+  const patch = pod === review.pod ? [] : patchOf(review.pod, pod);
+  const answer: ReviewReply = { status: 200, body: buildResponse(review, patch, warning) };
+  return { answer, isUnchanged: patch.length === 0 };
+}
+
 function answerWithoutPolicy(
   review: PodReview,
   pod: PodManifest,
   injections: readonly Injection[],
 ): ReviewOutcome {
   const messages = injections.flatMap((it) => (it.kind === 'none' ? escaped(it.message) : []));
-  const patch = pod === review.pod ? [] : patchOf(review.pod, pod);
-  return {
-    answer: { status: 200, body: buildResponse(review, patch, null) },
-    result: 'none',
-    isUnchanged: patch.length === 0,
-    fields: messages.length > 0 ? { message: messages.join('; ') } : {},
-  };
+  const fields = messages.length > 0 ? { message: messages.join('; ') } : {};
+  return { ...allow(review, pod), result: 'none', fields };
 }
 
 /** `pod` is the pod as it is admitted. */
@@ -351,15 +351,12 @@ function answerWithResults(
   results: readonly PolicyResult[],
   pinning: Pinning | null,
 ): ReviewOutcome {
-  const patch = patchOf(review.pod, pod);
-  const isUnchanged = patch.length === 0;
-  const warning = warningFor(results, review.pod as PodManifest, pod);
+  const allowed = allow(review, pod, warningFor(results, review.pod as PodManifest, pod));
   const message = joinMessages(results);
   const revision = pod.metadata?.annotations?.[REVISION_ANNOTATION];
   return {
-    answer: { status: 200, body: buildResponse(review, patch, warning) },
-    result: overallResult(results, isUnchanged),
-    isUnchanged,
+    ...allowed,
+    result: overallResult(results, allowed.isUnchanged),
     fields: {
       policy: results.map(({ policy }) => policy).join(', '),
       ...(pinning?.kind === 'pinned' && { revision }),
@@ -386,22 +383,12 @@ function answerUnread(
 ): ReviewOutcome {
   // An earlier review has given the warning, or has protected the pod while it was smaller.
   const warning = isRepeat ? null : `${LEFT_AS_IT_IS}: ${message}`;
-  return {
-    answer: { status: 200, body: buildResponse(review, [], warning) },
-    isUnchanged: true,
-    result: 'refused',
-    fields: { message },
-  };
+  return { ...allow(review, review.pod, warning), result: 'refused', fields: { message } };
 }
 
 function answerCronJob(review: PodReview, pod: PodManifest): ReviewOutcome {
-  const patch = patchOf(review.pod, pod);
-  return {
-    answer: { status: 200, body: buildResponse(review, patch, null) },
-    isUnchanged: patch.length === 0,
-    result: 'pinned',
-    fields: { message: 'an edit was refused, so this CronJob starts on the last good content' },
-  };
+  const message = 'an edit was refused, so this CronJob starts on the last good content';
+  return { ...allow(review, pod), result: 'pinned', fields: { message } };
 }
 
 /**

@@ -180,15 +180,19 @@ const RETRY_MS = 100;
 /** If the leader has been unreachable for this long, pods no longer wait for a new one. */
 const MAX_LEADER_CHANGE_MS = 10_000;
 
-type Call<T> = { readonly path: string; readonly question: object; readonly schema: z.ZodType<T> };
-
-type CallTiming = {
+type Route<T> = {
+  readonly path: string;
+  /** The schema of the answer. */
+  readonly schema: z.ZodType<T>;
   /** The call's timeout, as a multiple of the base timeout. */
   readonly timeoutFactor: number;
-  /** Whether the call may wait for a new leader. */
-  readonly mayWait: boolean;
-  /** Caps the timeout. */
-  readonly maxMs?: number;
+};
+
+const ROUTES = {
+  slot: { path: SLOT_PATH, schema: SlotReply, timeoutFactor: SLOT_TIMEOUT_FACTOR },
+  fence: { path: FENCE_PATH, schema: FenceAnswer, timeoutFactor: FENCE_TIMEOUT_FACTOR },
+  defer: { path: DEFER_PATH, schema: DeferAnswer, timeoutFactor: SLOT_TIMEOUT_FACTOR },
+  failing: { path: FAILING_PATH, schema: FailingAnswer, timeoutFactor: FENCE_TIMEOUT_FACTOR },
 };
 
 type Pool = { readonly ca: string; readonly agent: Agent };
@@ -205,29 +209,13 @@ export function createLeaderClient(options: LeaderClientOptions) {
   let failing: ReturnType<AskFailing> | null = null;
   return {
     askFailing: () =>
-      (failing ??= askApart(
-        { path: FAILING_PATH, question: {}, schema: FailingAnswer },
-        { timeoutFactor: FENCE_TIMEOUT_FACTOR, mayWait: true },
-      ).finally(() => (failing = null))),
-    askSlot: (question: SlotQuestion, isForRollout = false) =>
-      askLeader(
-        { path: SLOT_PATH, question, schema: SlotReply },
-        {
-          timeoutFactor: SLOT_TIMEOUT_FACTOR,
-          mayWait: isForRollout,
-          maxMs: (question.waitMs ?? Infinity) + ANSWER_MS,
-        },
-      ),
-    askFence: (question: FenceQuestion) =>
-      askLeader(
-        { path: FENCE_PATH, question, schema: FenceAnswer },
-        { timeoutFactor: FENCE_TIMEOUT_FACTOR, mayWait: true },
-      ),
-    askDefer: (question: DeferQuestion) =>
-      askLeader(
-        { path: DEFER_PATH, question, schema: DeferAnswer },
-        { timeoutFactor: SLOT_TIMEOUT_FACTOR, mayWait: false },
-      ),
+      (failing ??= askApart(ROUTES.failing, {}, { mayWait: true }).finally(() => (failing = null))),
+    askSlot: (question: SlotQuestion, isForRollout = false) => {
+      const maxMs = (question.waitMs ?? Infinity) + ANSWER_MS;
+      return askLeader(ROUTES.slot, question, { mayWait: isForRollout, maxMs });
+    },
+    askFence: (question: FenceQuestion) => askLeader(ROUTES.fence, question, { mayWait: true }),
+    askDefer: (question: DeferQuestion) => askLeader(ROUTES.defer, question, { mayWait: false }),
   };
 }
 
@@ -236,17 +224,21 @@ function connectToLeader({ origin, servername, access, timeoutMs }: LeaderClient
   let unreachableSince: number | null = null;
   return askLeader;
 
-  /** A call that waits for a new leader retries until its timeout. Any other call tries twice. */
+  /**
+   * With `mayWait`, the call may wait for a new leader, and then retries until its timeout. Any
+   * other call tries twice. `maxMs` caps the timeout.
+   */
   async function askLeader<T>(
-    call: Call<T>,
-    { timeoutFactor, mayWait, maxMs = Infinity }: CallTiming,
+    route: Route<T>,
+    question: object,
+    { mayWait = false, maxMs = Infinity },
   ): Promise<T | 'away'> {
     const waitsForLeader =
       mayWait &&
       (unreachableSince === null || performance.now() < unreachableSince + MAX_LEADER_CHANGE_MS);
     // While the leader is known to be unreachable, a call that does not wait for a new leader gets
     // only the base timeout.
-    const factor = waitsForLeader || unreachableSince === null ? timeoutFactor : 1;
+    const factor = waitsForLeader || unreachableSince === null ? route.timeoutFactor : 1;
     const signal = AbortSignal.timeout(Math.min(maxMs, timeoutMs * factor));
     // The first try may reach a replica that no longer leads.
     for (let tries = 0; (tries < 2 || waitsForLeader) && !signal.aborted; tries++) {
@@ -254,7 +246,7 @@ function connectToLeader({ origin, servername, access, timeoutMs }: LeaderClient
       if (credentials === null) return 'away';
       const usedPool = poolFor(credentials.ca);
       // Every error means the same to the caller: no leader answered.
-      const answer = await post(usedPool, credentials.token, call, signal).catch(
+      const answer = await post(usedPool, credentials.token, route, question, signal).catch(
         () => 'away' as const,
       );
       if (answer !== 'away') {
@@ -274,10 +266,10 @@ function connectToLeader({ origin, servername, access, timeoutMs }: LeaderClient
   async function post<T>(
     { agent }: Pool,
     token: string,
-    call: Call<T>,
+    { path, schema }: Route<T>,
+    question: object,
     signal: AbortSignal,
   ): Promise<T | 'away' | 'undecided'> {
-    const { path, question, schema } = call;
     const { statusCode, body } = await request(`${origin}${path}`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` },
