@@ -5,7 +5,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Kube, type KubeObject, PODS, pathOf } from '../../../lib/kube/client.ts';
+import { type KubeObject, PODS, pathIn, pathOf } from '../../../lib/kube/client.ts';
 import { nullIf } from '../../../lib/kube/errors.ts';
 import type { Ack } from '../../../lib/protocol/protocol.ts';
 import { CA_CONFIG_MAP } from '../../../lib/workloads/pod-marks.ts';
@@ -26,6 +26,8 @@ type BeginOptions = Pick<
   'transitions' | 'watches' | 'link' | 'sources' | 'revisions' | 'election' | 'webhookToken'
 >;
 
+/** The Service that sidecars dial selects the pod with this label. */
+const LEADER_LABEL = 'fleetreload.dev/leader';
 /** The pause before another try to set the label. */
 const LABEL_RETRY_MS = 2_000;
 /** The interval for checking that the pod watch shows the label. */
@@ -95,7 +97,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
      */
     resign: async () => {
       if (podName === null || watches === null) return;
-      await labelPod(kube, operatorNamespace, podName, null).catch((error: unknown) =>
+      await labelPod(podName, null).catch((error: unknown) =>
         log.debug({ message: String(error) }, 'the leader label could not be removed'),
       );
     },
@@ -109,7 +111,7 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
     while (leadership === ownLeadership) {
       try {
         const wasUnlabelled = !hasLeaderLabel(name);
-        await takeLeaderLabel(kube, operatorNamespace, name);
+        await takeLeaderLabel(name);
         // The pod watch surely includes our own pod only if it covers all namespaces. A label that
         // was there before proves nothing.
         if (wasUnlabelled && options.rights.namespaces === null)
@@ -137,39 +139,23 @@ export function createLead({ podName, publishCa, ...options }: LeadOptions) {
   function hasLeaderLabel(name: string): boolean {
     return watches?.pods.get(`${operatorNamespace}/${name}`)?.labels[LEADER_LABEL] !== undefined;
   }
-}
 
-/** The Service that sidecars dial selects the pod with this label. */
-const LEADER_LABEL = 'fleetreload.dev/leader';
+  /**
+   * Puts the label on our own pod, and takes it off every other one: a leader that was killed could
+   * not do that itself.
+   */
+  async function takeLeaderLabel(ownName: string): Promise<void> {
+    const query = { labelSelector: LEADER_LABEL };
+    const unlabelOtherPods = async () => {
+      const { items } = await kube.list<KubeObject>(pathIn(PODS, operatorNamespace), { query });
+      const others = items.map(({ metadata }) => metadata.name).filter((it) => it !== ownName);
+      await Promise.all(others.map((name) => labelPod(name, null).catch(nullIf('NotFound'))));
+    };
+    await Promise.all([labelPod(ownName, 'true'), unlabelOtherPods()]);
+  }
 
-/**
- * Puts the label on our own pod, and takes it off every other one: a leader that was killed could
- * not do that itself.
- */
-async function takeLeaderLabel(
-  kube: Pick<Kube, 'list' | 'patch'>,
-  namespace: string,
-  podName: string,
-): Promise<void> {
-  const query = { labelSelector: LEADER_LABEL };
-  const unlabelOtherPods = async () => {
-    const { items } = await kube.list<KubeObject>(pathOf(PODS, { namespace }), { query });
-    const others = items.filter(({ metadata }) => metadata.name !== podName);
-    await Promise.all(
-      others.map(({ metadata }) =>
-        labelPod(kube, namespace, metadata.name, null).catch(nullIf('NotFound')),
-      ),
-    );
-  };
-  await Promise.all([labelPod(kube, namespace, podName, 'true'), unlabelOtherPods()]);
-}
-
-async function labelPod(
-  kube: Pick<Kube, 'patch'>,
-  namespace: string,
-  name: string,
-  value: 'true' | null,
-): Promise<void> {
-  const labels = { [LEADER_LABEL]: value };
-  await kube.patch(pathOf(PODS, { namespace, name }), { metadata: { labels } }, 'merge');
+  async function labelPod(name: string, value: 'true' | null): Promise<void> {
+    const path = pathOf(PODS, { namespace: operatorNamespace, name });
+    await kube.patch(path, { metadata: { labels: { [LEADER_LABEL]: value } } }, 'merge');
+  }
 }

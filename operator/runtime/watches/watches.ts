@@ -37,11 +37,9 @@ export type Watches = ReturnType<typeof createWatches>;
  */
 export function createWatches(options: WatchOptions) {
   const tools = createWatchTools(options, (): WatchCache<PolicyEntry> => policies);
-  const { kube, log, signal, listener, reflectors, concerned } = tools;
+  const { listener, reflectors, concerned } = tools;
   const analysis = createAnalysisScope({
-    kube,
-    log,
-    signal,
+    ...options,
     // Without the label, a generated policy exists only until its pods have left.
     needsAnalysis: (namespace): boolean =>
       namespaces.get(namespace)?.isLabelled === true ||
