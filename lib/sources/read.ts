@@ -68,11 +68,6 @@ export type ObservedSource = {
   readonly resourceVersion: string;
 };
 
-type ReadOptions = {
-  /** Reads each object even if the watch knows of no change. The watch may lag. */
-  readonly isFresh?: boolean;
-};
-
 /** Reads sources. `policy` is the policy's key, `NAMESPACE/NAME`. */
 export type SourceReader = ReturnType<typeof sourceReader>;
 
@@ -96,10 +91,11 @@ export function sourceReader(
   return {
     /** Drops the cached objects that only this policy names. */
     forget: objects.forget,
+    /** `isFresh` reads each object even if the watch knows of no change. The watch may lag. */
     read: async (
       policy: string,
       sources: readonly Source[],
-      { isFresh = false }: ReadOptions = {},
+      { isFresh = false } = {},
     ): Promise<Reading> => {
       try {
         const byObjectName = sources.map(({ object, ...source }) => ({

@@ -107,10 +107,7 @@ function readSetNumber({ annotations = {}, ownerReferences = [] }: Metadata): nu
   );
 }
 
-function readUids(
-  { uid, ownerReferences }: KubeObject['metadata'],
-  isReplicaSet: boolean,
-): Pick<Template, 'ownerUid' | 'podControllerUid'> {
+function readUids({ uid, ownerReferences }: KubeObject['metadata'], isReplicaSet: boolean) {
   const ownerUid = controllerUid(ownerReferences);
   const podControllerUid = isReplicaSet ? uid : ownerUid;
   return { ...(ownerUid && { ownerUid }), ...(podControllerUid && { podControllerUid }) };
@@ -134,13 +131,7 @@ function digestWhole(template: PodTemplate | undefined, before: Template | undef
 }
 
 /** What a template says about its pods. A template never changes, so `before` is reused. */
-function describePods(
-  template: PodTemplate | undefined,
-  before: Template | undefined,
-): Pick<
-  Template,
-  'labels' | 'spec' | 'usages' | 'restartedAt' | 'images' | 'inlineConfig' | 'checksums'
-> {
+function describePods(template: PodTemplate | undefined, before: Template | undefined) {
   const annotations = template?.metadata?.annotations ?? {};
   const checksums = listChecksums(annotations);
   const restartedAt = annotations[RESTARTED_AT];

@@ -188,9 +188,7 @@ export function stripWorkload(
   };
 }
 
-function readOurAnnotations({
-  annotations,
-}: RawWorkload['metadata']): Pick<Workload, 'canRunTwice' | 'restartsOnStable'> {
+function readOurAnnotations({ annotations }: Metadata): Partial<Workload> {
   const onStable = annotations?.[ON_STABLE_ANNOTATION];
   return {
     ...(annotations?.[RUN_TWICE_ANNOTATION] === 'true' && { canRunTwice: true }),
@@ -201,12 +199,9 @@ function readOurAnnotations({
 /**
  * How a StatefulSet creates pods. The API server defaults `rollingUpdate` only if `type` is absent.
  */
-function readPodCreation(
-  kind: WorkloadKind,
-  spec: Spec,
-  { currentRevision }: Status,
-): Pick<Workload, 'isOrdered' | 'currentRevision'> {
+function readPodCreation(kind: WorkloadKind, spec: Spec, status: Status): Partial<Workload> {
   if (kind !== 'StatefulSet') return {};
+  const { currentRevision } = status;
   const { type, rollingUpdate } = spec.updateStrategy ?? {};
   const hasOnlyType = type === 'RollingUpdate' && rollingUpdate === undefined;
   return {
@@ -215,10 +210,7 @@ function readPodCreation(
   };
 }
 
-function readPodTemplate(
-  kind: WorkloadKind,
-  template: PodTemplate | undefined,
-): Pick<Workload, 'hasWritableClaim' | 'localData' | 'nodes' | 'hasSidecar'> {
+function readPodTemplate(kind: WorkloadKind, template?: PodTemplate): Partial<Workload> {
   const podSpec = template?.spec ?? {};
   const hasSidecar = podSpec.initContainers?.some(
     (it) => it.name === SIDECAR_CONTAINER && isSidecarContainer(it),
@@ -250,19 +242,7 @@ function readStrategy(kind: WorkloadKind, { strategy, updateStrategy }: Spec): R
 }
 
 /** The fields that say who decides when the workload's pods are replaced. */
-function readPace(
-  metadata: Metadata,
-  spec: Spec,
-): Pick<
-  Workload,
-  | 'isOnDelete'
-  | 'needsAllPods'
-  | 'deadlineSeconds'
-  | 'isPaused'
-  | 'ownPace'
-  | 'surgesOnNodes'
-  | 'digest'
-> {
+function readPace(metadata: Metadata, spec: Spec): Partial<Workload> {
   const isOnDelete = spec.updateStrategy?.type === 'OnDelete';
   const isRecreate = spec.strategy?.type === 'Recreate';
   const deadlineSeconds = spec.progressDeadlineSeconds;

@@ -3,20 +3,18 @@
  * added later. Kubernetes cannot change the class of a running pod, so such pods are replaced.
  */
 
-import type { Harm } from '../../../lib/model/delivery.ts';
 import type { Uid } from '../../../lib/model/situation.ts';
 import { joinBounds } from '../../../lib/workloads/namespace-limits.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
 import { isAvoidable } from '../../../lib/workloads/sidecar-share.ts';
-import type { Workload } from '../../../lib/workloads/workloads.ts';
 import type { ObserveContext } from '../observe-context.ts';
-import type { PodInput } from './restarting-pods.ts';
+import type { HarmOf, PodInput } from './restarting-pods.ts';
 
 /** `isScaled` stays true after the last replacement, so that the restart can finish its bake. */
 export function findHidingLoad(
   pods: readonly Pod[],
   { harm, workloadOf }: Pick<PodInput, 'harm' | 'workloadOf'>,
-  harmOf: (workload: Workload) => Harm | null,
+  harmOf: HarmOf,
   context: Pick<ObserveContext, 'autoscalers' | 'limitRanges'>,
 ) {
   const replaced = new Set<Uid>();

@@ -10,9 +10,8 @@ import type { Harm } from '../../../lib/model/delivery.ts';
 import type { Uid } from '../../../lib/model/situation.ts';
 import { digestCommand, hasOptedIn } from '../../../lib/workloads/pod-marks.ts';
 import { listAppNames, type Pod } from '../../../lib/workloads/pods.ts';
-import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { templateOfPod } from '../workloads/observe-workloads.ts';
-import type { PodInput } from './restarting-pods.ts';
+import type { HarmOf, PodInput } from './restarting-pods.ts';
 import { whyWithoutSidecar } from './selected-pods.ts';
 
 /** Pods without the policy's sidecar or command, whose successors will have it. */
@@ -29,7 +28,7 @@ export function findPodsWithoutSidecar(
   policy: ReloadPolicy,
   pods: readonly Pod[],
   { harm, isLabelled, workloadOf }: Pick<PodInput, 'harm' | 'isLabelled' | 'workloadOf'>,
-  harmOf: (workload: Workload) => Harm | null,
+  harmOf: HarmOf,
 ): MissingSidecars {
   const findSidecar = sidecarOf(policy);
   const withoutSidecar = alwaysReplacesPods(policy)

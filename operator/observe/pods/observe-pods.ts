@@ -4,14 +4,7 @@ import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
 import { parseSourceKey } from '../../../crds/source.ts';
 import { hasChosenHandle, mayReplacePods, ownedBy } from '../../../lib/inject/claim.ts';
 import { HARMS, type Harm } from '../../../lib/model/delivery.ts';
-import type {
-  Millis,
-  Progress,
-  Revision,
-  Situation,
-  TargetPod,
-  Uid,
-} from '../../../lib/model/situation.ts';
+import type { Revision, Situation, TargetPod, Uid } from '../../../lib/model/situation.ts';
 import { listRecords } from '../../../lib/model/source-table.ts';
 import {
   findSource,
@@ -20,7 +13,6 @@ import {
 } from '../../../lib/sources/content.ts';
 import type { Reading } from '../../../lib/sources/read.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
-import type { Workload } from '../../../lib/workloads/workloads.ts';
 import { mayLeaveNow } from '../../plan/holds/index.ts';
 import { addsSidecarsNow } from '../../plan/move/index.ts';
 import { isReleased, listUnpassedTemplates } from '../../plan/releases/index.ts';
@@ -31,9 +23,10 @@ import { findHidingLoad } from './hidden-load.ts';
 import { withMissingKeys } from './missing-keys.ts';
 import { findPodsWithoutSidecar } from './missing-sidecars.ts';
 import type { PinnedCopies } from './pinned-copies.ts';
-import { createSidecarReader } from './reloading-pods.ts';
+import { createSidecarReader, type SidecarInput } from './reloading-pods.ts';
 import {
   findCanaryTemplates,
+  type HarmOf,
   isOlderThanEdit,
   leavingPod,
   type PodInput,
@@ -48,13 +41,9 @@ import { addressesIn, budgetsOver, isTargetPod, topologyOf } from './selected-po
 import { makeRoom } from './small-volumes.ts';
 import { isReplacedNow } from './startup-keys.ts';
 
-type ReconcileInput = {
-  readonly policy: ReloadPolicy;
-  readonly planned: Situation['policy'];
-  readonly progress: Progress | null;
+type ReconcileInput = SidecarInput & {
   readonly workloads: Workloads;
   readonly reading: Reading;
-  readonly contents: readonly RevisionContent[];
   /** An older policy manages the same pods. */
   readonly hasConflict: boolean;
   readonly isBlockedByPreflight: boolean;
@@ -62,7 +51,6 @@ type ReconcileInput = {
   readonly largeEdit: RevisionContent | null;
   readonly hasRevoked: boolean;
   readonly copies: PinnedCopies;
-  readonly now: Millis;
 };
 
 /**
@@ -176,16 +164,16 @@ export function observePods(reconcileInput: ReconcileInput, context: ObserveCont
 }
 
 /** Asks once for each workload. */
-function createHarmLookup(policy: ReloadPolicy, context: ObserveContext) {
+function createHarmLookup(policy: ReloadPolicy, context: ObserveContext): HarmOf {
   const harms = new Map<string, Harm | null>();
-  return (workload: Workload): Harm | null => {
+  return (workload) => {
     const { key } = workload.owner;
     if (!harms.has(key)) harms.set(key, findHarm(policy, workload, context));
     return harms.get(key) ?? null;
   };
 }
 
-function isReplaceable(pod: Pod, input: PodInput, harmOf: (workload: Workload) => Harm | null) {
+function isReplaceable(pod: Pod, input: PodInput, harmOf: HarmOf) {
   const workload = pod.owner === null ? undefined : input.workloadOf(pod.owner.key);
   if (workload === undefined || (input.harm ?? harmOf(workload)) !== null) return false;
   return restartingPod(pod, input).pin.blocked === null;
@@ -196,7 +184,7 @@ function withLeavingHarm(
   policy: ReloadPolicy,
   { owner }: Pod,
   input: PodInput,
-  harmOf: (workload: Workload) => Harm | null,
+  harmOf: HarmOf,
 ): PodInput {
   const workload = owner === null ? undefined : input.workloadOf(owner.key);
   if (workload === undefined || mayReplacePods(policy)) return input;

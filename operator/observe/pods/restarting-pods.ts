@@ -67,6 +67,9 @@ export type PodInput = Partial<PinnedCopies> & {
   readonly now: Millis;
 };
 
+/** Why we may not replace the pods of a workload, or null. */
+export type HarmOf = (workload: Workload) => Harm | null;
+
 type ReplacedPod = TargetPod & { readonly pin: Pin };
 
 export function findCanaryTemplates(
@@ -134,10 +137,7 @@ function convertTrouble(pod: Pod): Pin['trouble'] {
   return { cause, message: sayTrouble(trouble, pod), isUnschedulable };
 }
 
-function findFittingRevisions(
-  pod: Pod,
-  input: PodInput,
-): Pick<Pin, 'on' | 'onCopies' | 'partlyOn'> {
+function findFittingRevisions(pod: Pod, input: PodInput) {
   const on = podRevisions(pod, input);
   const onCopies = pod.keysRead ? podRevisions(withAllKeysRead(pod), input) : on;
   return {

@@ -12,11 +12,10 @@ import type { Owner, Uid } from '../../../lib/model/situation.ts';
 import { sentence } from '../../../lib/model/words.ts';
 import type { RevisionContent } from '../../../lib/sources/content.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
-import type { Workload } from '../../../lib/workloads/workloads.ts';
 import type { Readings } from '../find-source-fault.ts';
 import { blockedBy } from '../sources/edits.ts';
 import { isChangingTemplate } from '../workloads/observe-workloads.ts';
-import type { PodInput } from './restarting-pods.ts';
+import type { HarmOf, PodInput } from './restarting-pods.ts';
 
 /** The edit that rolls out next, if it needs more than the smallest volumes. Otherwise null. */
 export function findLargeEdit({ listed, stored }: Readings): RevisionContent | null {
@@ -67,7 +66,7 @@ export function makeRoom(
   policy: ReloadPolicy,
   pods: readonly Pod[],
   { harm, workloadOf }: Pick<PodInput, 'harm' | 'workloadOf'>,
-  harmOf: (workload: Workload) => Harm | null,
+  harmOf: HarmOf,
 ) {
   const replaced = new Set<Uid>();
   if (edit === null) return { replaced, fault: null };

@@ -202,15 +202,10 @@ async function loadCopies(
   if (loaded instanceof Problem || withCopy.length === sources.length) return loaded;
   const known = [...loaded.sources, ...(live?.sources ?? [])];
   return revisionOf(
-    sources.map(
-      ({ kind, name, digest = null }) =>
-        known.find((it) => containsContent([it], { kind, name, digest })) ?? {
-          kind,
-          name,
-          digest,
-          files: [],
-        },
-    ),
+    sources.map(({ kind, name, digest = null }) => {
+      const withoutFiles = { kind, name, digest, files: [] };
+      return known.find((it) => containsContent([it], withoutFiles)) ?? withoutFiles;
+    }),
   );
 }
 

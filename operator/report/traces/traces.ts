@@ -27,10 +27,7 @@ export function endpointIn(env: NodeJS.ProcessEnv): URL | Problem | null {
   return url;
 }
 
-export type Traces = {
-  readonly add: (spans: readonly Span[]) => void;
-  readonly stop: () => Promise<void>;
-};
+export type Traces = Awaited<ReturnType<typeof createTraces>>;
 
 const SEND_INTERVAL_MS = 5_000;
 /** The library retries a batch within this time. A replica that stops waits for the batch. */
@@ -51,7 +48,7 @@ export async function createTraces(
   clock: Clock,
   log: Log,
   { timeoutMs = TIMEOUT_MS, lastTimeoutMs = LAST_TIMEOUT_MS } = {},
-): Promise<Traces> {
+) {
   const { createSend } = await import('./otlp.ts');
   const [send, sendLast] = [createSend(url, timeoutMs), createSend(url, lastTimeoutMs)];
   let buffered: readonly Span[] = [];
@@ -61,7 +58,7 @@ export async function createTraces(
     sending ??= sendAll(send).finally(() => (sending = null));
   });
   return {
-    add: (spans) => {
+    add: (spans: readonly Span[]) => {
       if (spans.length > 0) buffered = [...buffered, ...spans].slice(-MAX_BUFFERED_SPANS);
     },
     stop: async () => {
