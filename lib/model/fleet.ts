@@ -3,18 +3,25 @@
  * its own: each policy stores a `FleetRecord` in its status, and reads the records of the others.
  */
 
-import type { Memory } from '../../crds/memory.ts';
 import type { Millis, Revision } from './policy.ts';
 
 /**
- * How far one policy has come with a shared change. Usually: `Waiting`, `Running`, and then `Done`.
+ * How far one policy has come with a shared change.
  * - `Failed`: the change was rolled back, aborted or undone. A second try may still follow.
  * - `Retrying`: the change is rolling out again. Its failure counts until it succeeds.
  * - `FailedBefore`: the source has since been reverted, or another change of it has succeeded.
  * - `Unproved`: the change became stable, but no pod was judged on it.
  * - `Withdrawn`: the source left the change before it had a result, or was reverted afterwards.
  */
-export type ChangeState = NonNullable<Memory['fleet']>['changes'][number]['state'];
+export type ChangeState =
+  | 'Waiting'
+  | 'Running'
+  | 'Failed'
+  | 'Retrying'
+  | 'FailedBefore'
+  | 'Done'
+  | 'Unproved'
+  | 'Withdrawn';
 
 /** New content of a source that the fleet lists, as one policy has seen it. */
 export type SharedChange = {

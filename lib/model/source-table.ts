@@ -3,7 +3,6 @@
  * a policy. operator/plan/sources/ writes it, and decides from it what a new pod reads.
  */
 
-import type { Memory } from '../../crds/memory.ts';
 import type { Millis } from './policy.ts';
 
 export type SourceRecord = {
@@ -58,7 +57,12 @@ export type RefusedContent = {
 };
 
 /** `keys` is a fingerprint of the keys that pods read, and `values` has their last contents. */
-type LiveHistory = NonNullable<NonNullable<Memory['sources']>[number]['live']>;
+type LiveHistory = {
+  readonly version: string;
+  readonly writtenAt: Millis;
+  readonly keys: string;
+  readonly values: readonly { readonly digest: string; readonly since: Millis }[];
+};
 
 export type StartupSource = LiveHistory & { readonly source: string };
 
