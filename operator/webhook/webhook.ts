@@ -37,7 +37,7 @@ import {
   UNPINNABLE_ANNOTATION,
 } from '../../lib/workloads/pod-marks.ts';
 import { isSpecTooLarge, TOO_LARGE_MESSAGE } from '../../lib/workloads/pod-size.ts';
-import { type PodManifest } from '../../lib/workloads/pod-spec.ts';
+import type { PodManifest } from '../../lib/workloads/pod-spec.ts';
 import {
   buildResponse,
   buildRetryResponse,
@@ -216,20 +216,15 @@ async function reviewPod(
   const cronJobPod = pinCronJobPod(newPod, policies, Date.now());
   if (cronJobPod !== null) return answerCronJob(review, cronJobPod);
 
-  const wanted = inject(
-    newPod,
-    await withoutLeaderless(policies, newPod, options),
-    review.namespace,
-  );
+  const withLeader = await withoutLeaderless(policies, newPod, options);
+  const wanted = inject(newPod, withLeader, review.namespace);
   if (await mustAwaitAutoscaler(review, wanted, timing, options))
     return answerDeferred(review, 'this new workload may still get an autoscaler');
   const guard = review.dryRun ? undefined : options.guardRefusals;
   const injections = (await guard?.(wanted, policies)) ?? wanted;
   const withSidecars = injections.findLast((it) => it.kind === 'injected')?.pod ?? newPod;
   // One policy may pin the pod, while others give it sidecars.
-  const pinningPolicy = isOptedOut(newPod)
-    ? null
-    : findPinningPolicy(newPod, withSidecars, policies);
+  const pinningPolicy = findPinningPolicy(newPod, withSidecars, policies);
   const pinning =
     pinningPolicy &&
     (await pinOrAskSuccessor(
@@ -242,20 +237,16 @@ async function reviewPod(
   }
 
   const results = listResults(pinningPolicy, pinning, injections);
+  // The first review may have known a policy that the watch does not show yet.
+  if (timing.isRepeat && results.length === 0)
+    return answerWithoutPolicy(review, newPod, injections);
+
   const isPinned = pinning?.kind === 'pinned';
-  const admitted = await applyReads(
-    isPinned ? pinning.pod : withSidecars,
-    policies,
-    { ...timing, isPinned, wasUntouched: results.length === 0 },
-    options,
-  );
+  const changed = isPinned ? pinning.pod : withSidecars;
+  const admitted = await applyReads(changed, policies, { ...timing, isPinned }, options);
   if (results.length === 0) return answerWithoutPolicy(review, admitted, injections);
   const pod = annotateRefusals(admitted, results.filter(isRefusal), policies);
   return answerWithResults(review, pod, results, pinning);
-}
-
-function isOptedOut({ metadata }: PodManifest): boolean {
-  return metadata?.labels?.[INJECT_LABEL] === 'false';
 }
 
 function listResults(
@@ -275,15 +266,9 @@ function listResults(
 async function applyReads(
   pod: PodManifest,
   policies: readonly ReloadPolicy[],
-  {
-    isRepeat,
-    isPinned,
-    wasUntouched,
-  }: Readonly<Record<'isRepeat' | 'isPinned' | 'wasUntouched', boolean>>,
+  { isRepeat, isPinned }: ReviewTiming & { readonly isPinned: boolean },
   { askFailing }: ReviewOptions,
 ): Promise<PodManifest> {
-  // The first review may have known a policy that the watch does not show yet.
-  if (isRepeat && wasUntouched) return pod;
   const selecting = policiesSelecting(identify(pod.metadata), policies);
   const told = withLiveStart(
     pod,
@@ -413,6 +398,7 @@ function findPinningPolicy(
   withSidecars: PodManifest,
   policies: readonly ReloadPolicy[],
 ): ReloadPolicy | null {
+  if (newPod.metadata?.labels?.[INJECT_LABEL] === 'false') return null;
   const policy = replacingPolicy(identify(newPod.metadata), policies);
   if (!policy) return null;
   // Only a pod that a controller recreates may be pinned. Any other pod would keep its revision
@@ -497,10 +483,7 @@ const MAX_REASON_LENGTH = 1024;
  * not validated either yet.
  */
 function nameOf({ pod }: PodReview): string {
-  const { name, generateName } = (pod['metadata'] ?? {}) as {
-    readonly name?: unknown;
-    readonly generateName?: unknown;
-  };
+  const { name, generateName } = (pod['metadata'] ?? {}) as Readonly<Record<string, unknown>>;
   if (typeof name === 'string' && name !== '') return firstLine(name, MAX_NAME_LENGTH);
   return typeof generateName === 'string'
     ? `${firstLine(generateName, MAX_NAME_LENGTH)}…`
