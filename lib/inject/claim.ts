@@ -260,15 +260,11 @@ export function conflictWith(
   const sharedPods = pods.filter((pod) => selects(older.spec.targets, pod));
   const [first] = sharedPods;
   if (first === undefined) return null;
-  const message = (pod: Pod, what: string) =>
-    `conflict: pod ${pod.name} ${what}. This policy rolls out nothing`;
+  const effect = 'This policy rolls out nothing';
   if (alwaysReplacesPods(older) && alwaysReplacesPods(policy))
-    return message(
-      first,
-      `is replaced by the older policy ${olderName}, which rolls out the sources of both`,
-    );
+    return `conflict: pod ${first.name} is replaced by the older policy ${olderName}, which rolls out the sources of both. ${effect}`;
   if (mayReplacePods(older) && mayReplacePods(policy))
-    return message(first, `is replaced by the older policy ${olderName} too`);
+    return `conflict: pod ${first.name} is replaced by the older policy ${olderName} too. ${effect}`;
 
   const [sidecarOfOlder, sidecarOfPolicy] = [sidecarOf(older), sidecarOf(policy)];
   const sources = sourcesOf(policy.spec.sources);
@@ -281,15 +277,9 @@ export function conflictWith(
     const hasOwnSidecar = container !== null && !sharesSidecar;
     const source = hasOwnSidecar ? undefined : sharedSources.find(isUsedBy(pod));
     if (source !== undefined)
-      return message(
-        pod,
-        `has ${source.kind} ${source.name} in a volume that belongs to the older policy ${olderName}`,
-      );
+      return `conflict: pod ${pod.name} has ${source.kind} ${source.name} in a volume that belongs to the older policy ${olderName}. ${effect}`;
     if (sharesSidecar)
-      return message(
-        pod,
-        `has one sidecar, and it belongs to the older policy ${olderName}: recreate the pod`,
-      );
+      return `conflict: pod ${pod.name} has one sidecar, and it belongs to the older policy ${olderName}: recreate the pod. ${effect}`;
   }
   return null;
 }

@@ -128,12 +128,8 @@ const MAX_VOLUMES_KIB = 256;
 
 /** Refuses a pod that is so large that its review would delay other pods. */
 function checkPodSize({ pod, found }: InjectionInput): string | null {
-  const relevant = [
-    pod.spec.volumes,
-    allContainers(pod).map(({ volumeMounts }) => volumeMounts),
-    found,
-  ];
-  const kib = Math.ceil(JSON.stringify(relevant).length / 1024);
+  const mounts = allContainers(pod).map(({ volumeMounts }) => volumeMounts);
+  const kib = Math.ceil(JSON.stringify([pod.spec.volumes, mounts, found]).length / 1024);
   return kib <= MAX_VOLUMES_KIB
     ? null
     : `the pod's volumes and mounts are ${kib} KiB of JSON, and the limit is ${MAX_VOLUMES_KIB}: mount whole folders, without items`;

@@ -329,16 +329,10 @@ function findPosition(
 }
 
 /** The distinct keys of the credentials and certificates that the sidecar needs to call the app. */
-function loginsFor({
-  handle,
-  gates,
-}: Pick<ReloadPolicySpec, 'handle' | 'gates'>): readonly MountedKey[] {
+function loginsFor({ handle, gates }: ReloadPolicySpec): readonly MountedKey[] {
   const keys = [
     ...handleKeys(handle),
     ...gatesIn(gates, (kind, entry) => kind.mounts?.(entry) ?? []).flat(),
   ];
-  return keys.filter(
-    ({ source, key }, i) =>
-      keys.findIndex((each) => each.source === source && each.key === key) === i,
-  );
+  return [...new Map(keys.map((it) => [`${it.source}/${it.key}`, it])).values()];
 }

@@ -231,19 +231,12 @@ export function checkPinnable(manifest: PodManifest, sources: readonly Source[])
     const message = checkVolumeKeys(volume, sources);
     if (message !== null) return message;
   }
-  for (const container of allContainers(pod)) {
-    const message = checkVariableKeys(container, sources);
-    if (message !== null) return message;
-  }
-  return null;
-}
-
-function checkVariableKeys(container: Container, sources: readonly Source[]): string | null {
-  for (const { what, kind, name, key } of variableSources(container)) {
-    const source = findSource(sources, { kind, name });
-    if (!source?.keys || (key !== undefined && source.keys.includes(key))) continue;
-    const read = key === undefined ? 'every key' : `the key ${key}`;
-    return `container ${container.name} takes its ${what} from ${read} of ${describeSource(source)}, and the policy takes only ${source.keys.join(', ')} of it: add the keys to the policy`;
-  }
+  for (const container of allContainers(pod))
+    for (const { what, kind, name, key } of variableSources(container)) {
+      const source = findSource(sources, { kind, name });
+      if (!source?.keys || (key !== undefined && source.keys.includes(key))) continue;
+      const read = key === undefined ? 'every key' : `the key ${key}`;
+      return `container ${container.name} takes its ${what} from ${read} of ${describeSource(source)}, and the policy takes only ${source.keys.join(', ')} of it: add the keys to the policy`;
+    }
   return null;
 }

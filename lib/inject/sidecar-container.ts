@@ -126,7 +126,11 @@ export function filledVariable(filled: readonly FilledVolume[]): string {
  * Secret's files in memory, too.
  */
 export function inMemory({ name }: Volume, files: number): Volume {
-  return { name, emptyDir: { medium: 'Memory', sizeLimit: `${volumeSizeMib(files)}Mi` } };
+  return memoryVolume(name, volumeSizeMib(files));
+}
+
+function memoryVolume(name: string, sizeMib: number): Volume {
+  return { name, emptyDir: { medium: 'Memory', sizeLimit: `${sizeMib}Mi` } };
 }
 
 /** A pod, and the settings of the sidecar that it gets for one policy. */
@@ -153,28 +157,16 @@ export type InjectionInput = {
 };
 
 /** The volumes that the pod gets for the sidecar itself, each with the sidecar's mount. */
-export function ownVolumes({
-  container,
-  sources,
-  files,
-  nameBootstrapCopy,
-  logins,
-  commands,
-}: InjectionInput): readonly OwnVolume[] {
+export function ownVolumes(input: InjectionInput): readonly OwnVolume[] {
+  const { container, sources, files, nameBootstrapCopy, logins, commands } = input;
   const bootstrap = sources.map((source) => {
-    const volume = bootstrapVolume(
-      bootstrapVolumeName(source, sources, container),
-      source,
-      nameBootstrapCopy(source),
-    );
+    const name = bootstrapVolumeName(source, sources, container);
+    const volume = bootstrapVolume(name, source, nameBootstrapCopy(source));
     return readOnlyAt(`/fleet/bootstrap/${pathOfSource(source)}`, volume);
   });
   // This volume has the sidecar's journal: its state across restarts. That has digests of Secrets,
   // so it must not be on a disk.
-  const state = {
-    name: ownVolumeName(container, 'state'),
-    emptyDir: { medium: 'Memory', sizeLimit: `${journalSizeMib(files)}Mi` },
-  };
+  const state = memoryVolume(ownVolumeName(container, 'state'), journalSizeMib(files));
   return [
     ...bootstrap,
     { volume: state, mount: { name: state.name, mountPath: '/fleet/state' } },
@@ -196,8 +188,7 @@ export function ownVolumes({
 
 /** The output of a command may have Secrets, so it must not be on a disk. */
 function commandVolume(container: string, command: Command): OwnVolume {
-  const name = commandVolumeName(container, command);
-  const volume = { name, emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } };
+  const volume = memoryVolume(commandVolumeName(container, command), 1);
   const suffix = command.field === undefined ? '' : `-${digestCommand(command)}`;
   // A pipe can be written in a read-only mount.
   return readOnlyAt(`${COMMANDS_FOLDER}${suffix}`, volume);
@@ -284,9 +275,7 @@ function bootstrapVolumeName(
   );
   const isValidName = plain.length <= 63 && !plain.includes('.');
   if (isOnlySidecar && isValidName && !isNameAmbiguous) return plain;
-  const digest = shortHash(
-    isOnlySidecar ? pathOfSource(source) : `${container}/${pathOfSource(source)}`,
-    8,
-  );
+  const path = pathOfSource(source);
+  const digest = shortHash(isOnlySidecar ? path : `${container}/${path}`, 8);
   return `${source.name.replaceAll('.', '-').slice(0, 40)}-${digest}-stable`;
 }

@@ -47,17 +47,10 @@ export function resourcesFor(
   const { requests, limits } = pod.spec.resources ?? {};
   if (Object.keys({ ...requests, ...limits }).length > 0) return {};
   const memoryLimitMib = PROGRAM_MIB + volumeSizeMib(files) * maxCopiesOfSource(filled);
-  const fit = (cpuRequest: number, memoryRequest: number) => ({
-    cpu: withinBounds(
-      { request: cpuRequest, limit: hasCpuLimits(pod) ? CPU_LIMIT_MILLICORES : null },
-      bounds.cpu,
-      CPU_LIMIT_MILLICORES,
-    ),
-    memory: withinBounds(
-      { request: memoryRequest, limit: memoryLimitMib },
-      bounds.memory,
-      memoryLimitMib,
-    ),
+  const cpuLimit = hasCpuLimits(pod) ? CPU_LIMIT_MILLICORES : null;
+  const fit = (cpu: number, memory: number) => ({
+    cpu: withinBounds({ request: cpu, limit: cpuLimit }, bounds.cpu, CPU_LIMIT_MILLICORES),
+    memory: withinBounds({ request: memory, limit: memoryLimitMib }, bounds.memory, memoryLimitMib),
   });
   const small = fit(
     scaled.includes('cpu') ? findCpuLeft(pod) : USUAL_REQUESTS.cpu,
