@@ -116,9 +116,7 @@ function mergeUses(uses: readonly SourceUse[]): readonly SourceUse[] {
 }
 
 /** `reason` is null if the policy itself asks for the delivery. */
-export type PolicyDelivery = {
-  readonly source: string;
-  readonly delivery: Delivery;
+export type PolicyDelivery = Omit<SourceDelivery, 'reason'> & {
   readonly reason: DeliveryReason | null;
 };
 
@@ -148,11 +146,8 @@ export function listPolicyDeliveries(
     if (state === 'unseen') return { source, delivery: 'Live', reason: 'Unseen' };
     if (state === 'missing' || isConfig(state, isReadAtStart, policy))
       return { source, delivery: 'Restart', reason: null };
-    return {
-      source,
-      delivery: 'Live',
-      reason: state === 'certificate' ? 'Certificate' : 'NotConfig',
-    };
+    const reason = state === 'certificate' ? 'Certificate' : 'NotConfig';
+    return { source, delivery: 'Live', reason };
   };
   const discovered = [...new Set(uses.map(({ source }) => source))].map(
     (source) => chosen?.sources.find((it) => it.source === source) ?? discover(source),

@@ -97,15 +97,6 @@ export function isConfig(
   isReadAtStartup: boolean,
   policy: ReloadPolicy,
 ): boolean {
-  switch (category) {
-    case 'config':
-      return true;
-    case 'certificate':
-      return isReadAtStartup;
-    case 'renewed':
-      return isReadAtStartup || !isGenerated(policy);
-    case 'bundle':
-    case 'ignored':
-      return false;
-  }
+  if (category === 'renewed') return isReadAtStartup || !isGenerated(policy);
+  return category === 'config' || (category === 'certificate' && isReadAtStartup);
 }

@@ -217,18 +217,14 @@ export function list(text: string): readonly string[] {
   return text.split(',').flatMap((entry) => entry.trim() || []);
 }
 
-/** Returns each name once. An empty text is an empty list. */
-function namespaceList(text: string): readonly string[] {
+/** Returns each name once. An empty text is null: all namespaces. */
+export function namespacesOrAll(text: string): readonly string[] | null {
+  if (text === '') return null;
   const names = list(text);
-  if (names.length === 0 && text !== '') throw new Error('The list names no namespace.');
+  if (names.length === 0) throw new Error('The list names no namespace.');
   const invalid = names.find((name) => !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(name));
   if (invalid !== undefined) throw new Error(`${invalid} is not a valid name for a namespace.`);
   return [...new Set(names)];
-}
-
-/** An empty text is null: all namespaces. */
-export function namespacesOrAll(text: string): readonly string[] | null {
-  return text === '' ? null : namespaceList(text);
 }
 
 function logLevel(text: string): string {

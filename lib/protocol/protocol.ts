@@ -88,6 +88,8 @@ export type FileEntry = {
   readonly mode: number;
 };
 
+type FileName = Pick<FileEntry, 'source' | 'key'>;
+
 /**
  * Tells a sidecar which revision of the config its app should run, and how to make the app reload.
  */
@@ -217,7 +219,7 @@ export type Verify =
        * The expected value: the trimmed content of that file, or the revision's name. With null,
        * only `access.expect` is checked.
        */
-      readonly equals: { readonly source: SourcePath; readonly key: string } | 'Revision' | null;
+      readonly equals: FileName | 'Revision' | null;
       readonly access?: Access;
     };
 
@@ -229,10 +231,7 @@ export type Verify =
 export type Want = {
   readonly type: 'want';
   readonly epoch: Epoch;
-  readonly files:
-    | readonly { readonly source: SourcePath; readonly key: string }[]
-    | readonly number[]
-    | 'list';
+  readonly files: readonly FileName[] | readonly number[] | 'list';
 };
 
 /**
@@ -295,12 +294,9 @@ export function pickRefusal({ message, clauses, isLoginFailure, isAppDown, obsta
 }
 
 /** The sidecar's answer to an `Assign`. */
-export type Ack = {
+export type Ack = Try & {
   readonly type: 'ack';
   readonly epoch: Epoch;
-  readonly revision: string;
-  readonly content: string;
-  readonly attempt: Attempt;
   readonly outcome: Outcome;
   /**
    * The content that the app runs. After a refusal it is the last good content. Null if the return
@@ -461,9 +457,7 @@ export type FromSidecar =
 export type FromOperator = Assign | TrustCa | GateQuestion | GateCommand | Check | Seen;
 
 /** Sorts files by source and key. Both sides use this order for the indexes in a `Want`. */
-export function inOrder<F extends Pick<FileEntry, 'source' | 'key'>>(
-  files: readonly F[],
-): readonly F[] {
+export function inOrder<F extends FileName>(files: readonly F[]): readonly F[] {
   const named = files.map((file) => ({ file, name: `${file.source}/${file.key}` }));
   return named.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map(({ file }) => file);
 }
