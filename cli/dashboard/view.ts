@@ -35,7 +35,6 @@ export type PodView = {
   readonly role: 'candidate' | 'failed' | 'stable' | 'other' | 'unknown' | 'unprotected';
   readonly mark: string;
   readonly state: string;
-  readonly isUnprotected?: true;
   readonly message?: string | undefined;
 };
 
@@ -234,7 +233,6 @@ function podView(pod: ObservedPod, status: ReloadPolicyStatus, failed: string | 
     // A coloured mark is [colour, symbol].
     mark: typeof mark === 'string' ? mark : mark[1],
     state,
-    ...(!pod.managed && { isUnprotected: true }),
     ...(message && { message: oneLine(message) }),
   };
 }
