@@ -92,7 +92,10 @@ async function measure(cluster: FleetCluster, hasFleet: boolean, windowSeconds: 
     waitUntil(
       `${apps} apps have the value ${value}`,
       () => cluster.countPods(value) === apps * REPLICAS && policies.areHealthy(apps),
-    );
+    ).catch((cause: unknown) => {
+      const message = `${cluster.countPods(value)} pods have the value ${value}`;
+      throw new Error([message, ...policies.listUnhealthy()].join('\n'), { cause });
+    });
   const edit = async (names: readonly string[], value: string) => {
     await untilStable('first', names.length);
     await untilIdle(operatorPid);
@@ -155,12 +158,16 @@ async function writeClass({ kube }: FleetCluster): Promise<void> {
 /** One watch sees all statuses in the order of their writes, so it misses no peak. */
 function followPolicies({ watch }: FleetCluster) {
   const steps = new Map<string, readonly Step[]>();
-  const isHealthy = new Map<string, boolean>();
+  const statuses = new Map<string, ReloadPolicy['status']>();
+  const listUnhealthy = () =>
+    [...statuses].flatMap(([namespace, status]) =>
+      status?.phase === 'Healthy' ? [] : `${namespace}: ${status?.message}`,
+    );
   const listSteps = (namespace: string) => steps.get(namespace) ?? [];
   let mostAtOnce = 0;
   watch<ReloadPolicy>(`/apis/${POLICIES.apiVersion}/${POLICIES.plural}`, ({ object }) => {
     const { namespace } = object.metadata;
-    isHealthy.set(namespace, object.status?.phase === 'Healthy');
+    statuses.set(namespace, object.status);
     const step = readStep(object);
     const last = listSteps(namespace).at(-1);
     if (last?.reasons === step.reasons && last.wave === step.wave) return;
@@ -171,7 +178,8 @@ function followPolicies({ watch }: FleetCluster) {
   return {
     listSteps,
     mostAtOnce: () => mostAtOnce,
-    areHealthy: (atLeast: number) => isHealthy.size >= atLeast && isHealthy.values().every(Boolean),
+    listUnhealthy,
+    areHealthy: (atLeast: number) => statuses.size >= atLeast && listUnhealthy().length === 0,
   };
 }
 
