@@ -35,9 +35,10 @@ export function findOutdatedLabels(
   context: ReportContext,
 ): readonly { readonly name: string; readonly wanted: Labels }[] {
   const bySource = Map.groupBy(copies, ({ metadata }) => metadata.annotations?.[SOURCE_ANNOTATION]);
+  const findSourceLabels = indexSourceLabels(namespace, kind, context);
   return [...bySource].flatMap(([source, ofSource]) => {
     if (source === undefined) return [];
-    const live = findSourceLabels(namespace, kind, source, context);
+    const live = findSourceLabels(source);
     if (live === null && kind !== 'Secret') return [];
     return ofSource.flatMap(({ metadata: { name, labels = {}, annotations } }) => {
       const wanted = pickBackupLabels(labelsForCopy(kind, live ?? labels, context.copyLabels));
@@ -47,21 +48,26 @@ export function findOutdatedLabels(
   });
 }
 
-function findSourceLabels(
+/** Reads each policy once, because a namespace may have 1,000 policies and as many sources. */
+function indexSourceLabels(
   namespace: string,
   kind: SourceKind,
-  name: string,
   { policies, backupLabelsOf }: ReportContext,
-): Labels | null {
+): (name: string) => Labels | null {
   // With kustomize's hash, the object has another name than the source.
-  const objects = policiesIn(policies.list(namespace)).map(({ status }) =>
-    objectFor(readNames(status), { kind, name }),
-  );
-  const found = [...new Set([name, ...objects])]
-    .map((object) => backupLabelsOf(kind, namespace, object))
-    .filter((labels) => labels !== null);
-  if (found.length === 0) return null;
-  return Object.fromEntries(found.flatMap((it) => Object.entries(it)));
+  const renamings = policiesIn(policies.list(namespace))
+    .map(({ status }) => readNames(status))
+    .flatMap((names) => Object.keys(names).map((source) => ({ source, names })));
+  const bySource = Map.groupBy(renamings, ({ source }) => source);
+  return (name) => {
+    const ofSource = bySource.get(`${kind}/${name}`) ?? [];
+    const objects = ofSource.map(({ names }) => objectFor(names, { kind, name }));
+    const found = [...new Set([name, ...objects])]
+      .map((object) => backupLabelsOf(kind, namespace, object))
+      .filter((labels) => labels !== null);
+    if (found.length === 0) return null;
+    return Object.fromEntries(found.flatMap((it) => Object.entries(it)));
+  };
 }
 
 async function writeLabels(path: string, wanted: Labels, { kube, log }: ReportContext) {
