@@ -106,7 +106,12 @@ export type Revisions = ReturnType<typeof createRevisions>;
  * digest fits.
  */
 export function keptName(source: string, digest: string): string {
-  return `${shortName(source, MAX_PREFIX_LENGTH)}-${digest}`;
+  return `${startOfCopies(source)}-${digest}`;
+}
+
+/** The name of each copy of the source begins with this, also that of a stable copy. */
+export function startOfCopies(source: string): string {
+  return shortName(source, MAX_PREFIX_LENGTH);
 }
 
 /**

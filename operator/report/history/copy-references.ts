@@ -56,7 +56,8 @@ export function sourcesNamedBy(
 }
 
 function withoutDropped({ status }: ReloadPolicy, sources: readonly SourceRef[]) {
-  return sources.filter((it) => !isDropped(listRevoked(status), it));
+  const revoked = listRevoked(status);
+  return sources.filter((it) => !isDropped(revoked, it));
 }
 
 export function copyNames(sources: readonly SourceRef[]): readonly string[] {

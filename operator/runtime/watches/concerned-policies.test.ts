@@ -6,7 +6,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { withoutHash } from '../../../crds/source.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
+import { pinnedName, stableName, stableNameFor } from '../../../lib/sources/revisions.ts';
 import { createConcernedPolicies } from './concerned-policies.ts';
 
 const WAITING = { stableRevision: 'r1', sourceRevision: 'r2', pods: { managed: 3 } };
@@ -34,6 +36,44 @@ test('an edit of a Live source wakes the policies whose pods read it at startup'
   const entries = [anEntry('web', { memory }), anEntry('other', {})];
   const { reading } = createConcernedPolicies(() => ({ list: () => entries }));
   assert.deepEqual(reading('Secret', 'shop/db'), ['shop/web']);
+});
+
+const LONG_NAME = `${'a'.repeat(198)}--${'b'.repeat(53)}`;
+for (const source of ['web', 'web-5f8g7h6k2m', LONG_NAME]) {
+  const stem = withoutHash(source);
+  const copies = [pinnedName(stem, null), stableName(stem), stableNameFor(stem, 'second')];
+  test(`a source of ${source.length} letters and its copies wake its policy, and no other`, () => {
+    const entries = [anEntry('web', {}, source), anEntry('other', {}, 'we')];
+    const { reading } = createConcernedPolicies(() => ({ list: () => entries }));
+    for (const object of [source, ...copies]) {
+      assert.deepEqual(reading('ConfigMap', `shop/${object}`), ['shop/web']);
+      assert.deepEqual(reading('Secret', `shop/${object}`), []);
+    }
+  });
+}
+
+test('a policy is woken by the sources of its newest status', () => {
+  const deliveries = [{ kind: 'Secret', name: 'db', reason: 'Missing' }];
+  let entries = [anEntry('web', {})];
+  const { reading } = createConcernedPolicies(() => ({ list: () => entries }));
+  assert.deepEqual(reading('Secret', 'shop/db'), []);
+  entries = [anEntry('web', { deliveries })];
+  assert.deepEqual(reading('Secret', 'shop/db'), ['shop/web']);
+});
+
+test("an edit does not read again the status of its namespace's other policies", () => {
+  let reads = 0;
+  const status = {
+    get memory() {
+      reads += 1;
+      return {};
+    },
+  };
+  const entries = [anEntry('other', status, 'other')];
+  const { reading } = createConcernedPolicies(() => ({ list: () => entries }));
+  reading('ConfigMap', 'shop/web');
+  reads = 0;
+  assert.deepEqual([reading('ConfigMap', 'shop/web'), reads], [[], 0]);
 });
 
 function wokenBy(from: object, to: object) {

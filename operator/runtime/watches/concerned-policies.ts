@@ -4,14 +4,14 @@
  */
 
 import type { ReloadPolicy } from '../../../crds/reload-policy.ts';
-import { type Source, sourcesOfPolicy, withoutHash } from '../../../crds/source.ts';
+import { parseSourceKey, type Source, sourcesOfPolicy, withoutHash } from '../../../crds/source.ts';
 import { alwaysReplacesPods, hasReason, hasRefusedEdit } from '../../../lib/inject/claim.ts';
 import { type Change, keyOf } from '../../../lib/kube/cache.ts';
 import type { WatchCache } from '../../../lib/kube/reflector-group.ts';
-import { findRecord, readNames } from '../../../lib/model/source-table.ts';
+import { listStartupSources, readNames } from '../../../lib/model/source-table.ts';
 import { type PolicyEntry, policyIn } from '../../../lib/policy/read-policy.ts';
 import { objectFor } from '../../../lib/sources/names.ts';
-import { isPinOf, isStableOf } from '../../../lib/sources/revisions.ts';
+import { isPinOf, isStableOf, startOfCopies } from '../../../lib/sources/revisions.ts';
 import { keyOfSource } from '../../../lib/sources/source-cache.ts';
 import { CA_CONFIG_MAP } from '../../../lib/workloads/pod-marks.ts';
 import type { Pod } from '../../../lib/workloads/pods.ts';
@@ -89,14 +89,13 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
       // it.
       if (kind === 'ConfigMap' && objectName === CA_CONFIG_MAP)
         return matching(namespace, (it) => !alwaysReplacesPods(it)).slice(0, 1);
-      const usesObject = createUsageTest(kind, objectName);
-      const source = keyOfSource({ kind, name: objectName });
-      const startsOnObject = ({ status }: ReloadPolicy) =>
-        findRecord(status, source)?.live !== undefined;
-      return matching(
-        namespace,
-        (it) => usesObject(it) || startsOnObject(it) || awaitsObject(it, kind, objectName),
-      );
+      const objectStem = withoutHash(objectName);
+      // The comparison with `start` is cheap, and rules out nearly all policies.
+      const isObject = ({ start, stem, kind: readKind }: ReadObject) =>
+        objectName.startsWith(start) &&
+        readKind === kind &&
+        (stem === objectStem || isStableOf(stem, objectName) || isPinOf(stem, objectName));
+      return matching(namespace, (it) => recallReadObjects(it).some(isObject));
     },
   };
 }
@@ -112,35 +111,35 @@ function onePerOwnerAndLabels(pods: readonly Pod[]): readonly Pod[] {
   });
 }
 
-/** Returns a test of whether the object is one of a policy's sources, or our copy of one. */
-function createUsageTest(
-  kind: Source['kind'],
-  objectName: string,
-): (policy: ReloadPolicy) => boolean {
-  const objectStem = withoutHash(objectName);
-  const matches = (sourceName: string | undefined) => {
-    if (sourceName === undefined) return false;
-    const stem = withoutHash(sourceName);
-    return stem === objectStem || isStableOf(stem, objectName) || isPinOf(stem, objectName);
-  };
-  const field = kind === 'Secret' ? 'secret' : 'configMap';
+/** `stem` is the name without kustomize's hash. It begins with `start`, as its copies do. */
+type ReadObject = Pick<Source, 'kind'> & { readonly stem: string; readonly start: string };
 
-  return (policy) => {
-    // This runs for all policies of the namespace on each edit, so it builds no list for named
-    // sources.
-    const named = policy.spec.sources;
-    if (named.length > 0) return named.some((source) => matches(source[field]?.name));
+/** Each edit asks all policies of its namespace. A changed policy is a new key. */
+const readObjects = new WeakMap<ReloadPolicy, readonly ReadObject[]>();
 
-    const names = readNames(policy.status);
-    const discovered = sourcesOfPolicy(policy).filter((source) => source.kind === kind);
-    return discovered.some((source) => matches(source.name) || matches(objectFor(names, source)));
-  };
+function recallReadObjects(policy: ReloadPolicy): readonly ReadObject[] {
+  let objects = readObjects.get(policy);
+  if (objects === undefined) {
+    objects = listReadObjects(policy);
+    readObjects.set(policy, objects);
+  }
+  return objects;
 }
 
-/** A source that is missing gets another delivery when it is created. */
-function awaitsObject({ status }: ReloadPolicy, kind: Source['kind'], name: string): boolean {
-  const deliveries = status?.deliveries ?? [];
-  return deliveries.some((it) => it.reason === 'Missing' && it.kind === kind && it.name === name);
+function listReadObjects(policy: ReloadPolicy): readonly ReadObject[] {
+  const { status } = policy;
+  const names = readNames(status);
+  const sources = sourcesOfPolicy(policy);
+  return [
+    ...sources,
+    ...sources.map((it) => ({ kind: it.kind, name: objectFor(names, it) })),
+    ...listStartupSources(status).map(({ source }) => parseSourceKey(source)),
+    // A source that is missing gets another delivery when it is created.
+    ...(status?.deliveries ?? []).filter(({ reason }) => reason === 'Missing'),
+  ].map(({ kind, name }) => {
+    const stem = withoutHash(name);
+    return { kind, stem, start: startOfCopies(stem) };
+  });
 }
 
 /**
