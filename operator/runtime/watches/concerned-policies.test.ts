@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withoutHash } from '../../../crds/source.ts';
+import { withNames } from '../../../lib/model/testing/records.ts';
 import type { PolicyEntry } from '../../../lib/policy/read-policy.ts';
 import { pinnedName, stableName, stableNameFor } from '../../../lib/sources/revisions.ts';
 import { createConcernedPolicies } from './concerned-policies.ts';
@@ -39,11 +40,12 @@ test('an edit of a Live source wakes the policies whose pods read it at startup'
 });
 
 const LONG_NAME = `${'a'.repeat(198)}--${'b'.repeat(53)}`;
-for (const source of ['web', 'web-5f8g7h6k2m', LONG_NAME]) {
+for (const source of ['web', 'web-5f8g7h6k2m', 'web-2456789245-7c8d9bk4t2', LONG_NAME]) {
   const stem = withoutHash(source);
   const copies = [pinnedName(stem, null), stableName(stem), stableNameFor(stem, 'second')];
   test(`a source of ${source.length} letters and its copies wake its policy, and no other`, () => {
-    const entries = [anEntry('web', {}, source), anEntry('other', {}, 'we')];
+    const memory = withNames({ [`ConfigMap/${stem}`]: [`ConfigMap/${stem}`] });
+    const entries = [anEntry('web', { memory }, source), anEntry('other', {}, 'we')];
     const { reading } = createConcernedPolicies(() => ({ list: () => entries }));
     for (const object of [source, ...copies]) {
       assert.deepEqual(reading('ConfigMap', `shop/${object}`), ['shop/web']);
@@ -51,6 +53,17 @@ for (const source of ['web', 'web-5f8g7h6k2m', LONG_NAME]) {
     }
   });
 }
+
+test('two sources that differ only in their hash are woken by their own copies', () => {
+  const names = ['web-5f8g7h6k2m', 'web-7c8d9bk4t2'];
+  const spec = { sources: names.map((name) => ({ configMap: { name } })) };
+  const policy = { metadata: { namespace: 'shop', name: 'web' }, spec };
+  const { reading } = createConcernedPolicies(() => ({
+    list: () => [{ kind: 'policy', policy } as never],
+  }));
+  for (const object of names.flatMap((name) => [name, stableName(name), pinnedName(name, null)]))
+    assert.deepEqual(reading('ConfigMap', `shop/${object}`), ['shop/web']);
+});
 
 test('a policy is woken by the sources of its newest status', () => {
   const deliveries = [{ kind: 'Secret', name: 'db', reason: 'Missing' }];

@@ -89,12 +89,9 @@ export function createConcernedPolicies(policies: () => Pick<WatchCache<PolicyEn
       // it.
       if (kind === 'ConfigMap' && objectName === CA_CONFIG_MAP)
         return matching(namespace, (it) => !alwaysReplacesPods(it)).slice(0, 1);
-      const objectStem = withoutHash(objectName);
       // The comparison with `start` is cheap, and rules out nearly all policies.
-      const isObject = ({ start, stem, kind: readKind }: ReadObject) =>
-        objectName.startsWith(start) &&
-        readKind === kind &&
-        (stem === objectStem || isStableOf(stem, objectName) || isPinOf(stem, objectName));
+      const isObject = ({ start, name, kind: readKind }: ReadObject) =>
+        objectName.startsWith(start) && readKind === kind && isVersionOrCopy(name, objectName);
       return matching(namespace, (it) => recallReadObjects(it).some(isObject));
     },
   };
@@ -111,8 +108,14 @@ function onePerOwnerAndLabels(pods: readonly Pod[]): readonly Pod[] {
   });
 }
 
-/** `stem` is the name without kustomize's hash. It begins with `start`, as its copies do. */
-type ReadObject = Pick<Source, 'kind'> & { readonly stem: string; readonly start: string };
+/** Whether the object is the source, with any hash of kustomize, or our copy of it. */
+function isVersionOrCopy(source: string, object: string): boolean {
+  const isVersion = [source, withoutHash(source)].includes(withoutHash(object));
+  return isVersion || isStableOf(source, object) || isPinOf(source, object);
+}
+
+/** The name of each version and each copy of the object begins with `start`. */
+type ReadObject = Pick<Source, 'kind' | 'name'> & { readonly start: string };
 
 /** Each edit asks all policies of its namespace. A changed policy is a new key. */
 const readObjects = new WeakMap<ReloadPolicy, readonly ReadObject[]>();
@@ -136,10 +139,7 @@ function listReadObjects(policy: ReloadPolicy): readonly ReadObject[] {
     ...listStartupSources(status).map(({ source }) => parseSourceKey(source)),
     // A source that is missing gets another delivery when it is created.
     ...(status?.deliveries ?? []).filter(({ reason }) => reason === 'Missing'),
-  ].map(({ kind, name }) => {
-    const stem = withoutHash(name);
-    return { kind, stem, start: startOfCopies(stem) };
-  });
+  ].map(({ kind, name }) => ({ kind, name, start: startOfCopies(withoutHash(name)) }));
 }
 
 /**
