@@ -200,7 +200,7 @@ export const ADVICE: Readonly<Record<ReasonCode, string>> = {
   Unpinning:
     'Wait. The new pods read the source directly. The condition `Protected` says how to undo that.',
   Pinning:
-    "Someone ran `kubectl reload pin`, pods started while the webhook was unavailable, or an edit has more keys than the sidecars' volumes can take. Wait.",
+    'Someone ran `kubectl reload pin`, pods started while the webhook was unavailable, or the sidecars need another size, for an edit with many keys or for an autoscaler. Wait.',
   Leaving: 'Wait. See [leaving](../operations/leaving.md#leave).',
   PreflightRunning:
     'Preflight is checking the edit. Its Job is created only while the app has a pod.',
