@@ -34,6 +34,8 @@ fi
 cd "$ROOT"
 [ -z "$(picked plugin)" ] || hack/make/chromium.sh
 audit="--audit-policy-file=$ROOT/hack/bench/audit-policy.yaml --audit-log-path=$ROOT/dist/bench/audit.log --audit-log-maxsize=1000"
+# This is kubeadm's setting. With etcd's ten minutes, a quiet watch gets no bookmark, and the operator checks for a restore.
+export ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL=5s
 mkdir -p dist/bench
 rm -f dist/bench/*.log
 [ -n "${ONLY:-}" ] || rm -rf dist/bench/rows
