@@ -34,7 +34,8 @@ fi
 cd "$ROOT"
 [ -z "$(picked plugin)" ] || hack/make/chromium.sh
 audit="--audit-policy-file=$ROOT/hack/bench/audit-policy.yaml --audit-log-path=$ROOT/dist/bench/audit.log --audit-log-maxsize=1000"
-# This is kubeadm's setting. With etcd's ten minutes, a quiet watch gets no bookmark, and the operator checks for a restore.
+# This is kubeadm's setting. With etcd's default of ten minutes, a quiet watch gets no bookmark.
+# The operator would then check for a restore, and the benchmarks would count those requests.
 export ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL=5s
 mkdir -p dist/bench
 rm -f dist/bench/*.log

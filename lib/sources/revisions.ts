@@ -109,7 +109,7 @@ export function keptName(source: string, digest: string): string {
   return `${startOfCopies(source)}-${digest}`;
 }
 
-/** The name of each copy of the source begins with this, also that of a stable copy. */
+/** The prefix that the names of all copies of the source share, including the stable copies. */
 export function startOfCopies(source: string): string {
   return shortName(source, MAX_PREFIX_LENGTH);
 }

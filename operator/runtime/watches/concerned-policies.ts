@@ -117,7 +117,7 @@ function isVersionOrCopy(source: string, object: string): boolean {
 /** The name of each version and each copy of the object begins with `start`. */
 type ReadObject = Pick<Source, 'kind' | 'name'> & { readonly start: string };
 
-/** Each edit asks all policies of its namespace. A changed policy is a new key. */
+/** A cache, because each edit checks all policies of its namespace. No policy changes in place. */
 const readObjects = new WeakMap<ReloadPolicy, readonly ReadObject[]>();
 
 function recallReadObjects(policy: ReloadPolicy): readonly ReadObject[] {
