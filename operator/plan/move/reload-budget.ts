@@ -145,15 +145,20 @@ export function settleDeadlines(snapshot: Snapshot): readonly Millis[] {
 }
 
 /**
- * Pods that stopped being Ready during this rollout. Pods that were not Ready before it, such as
- * standbys, use no budget.
+ * Pods that stopped being Ready during this rollout, or on its candidate before a retry. Other pods
+ * that were not Ready before it, such as standbys, use no budget.
  */
-function podsUnreadySinceStart({ pods, rollout, candidate }: Snapshot): readonly TargetPod[] {
+function podsUnreadySinceStart(snapshot: Snapshot): readonly TargetPod[] {
+  const { pods, rollout, candidate, stable } = snapshot;
   const { startedAt } = rollout;
   if (startedAt === null) return [];
+  const countsFrom = ({ running }: TargetPod) =>
+    running?.revision === candidate && candidate !== null && candidate !== stable
+      ? Math.min(running.at, startedAt)
+      : startedAt;
   const unready = pods
     .filter((pod) => pod.managed && !pod.ready && wasOnceReady(pod))
-    .filter(({ unreadySince }) => isSince(unreadySince ?? 0, startedAt));
+    .filter((pod) => isSince(pod.unreadySince ?? 0, countsFrom(pod)));
   // Lost pods use no budget, except for lost canaries after the first. One canary may lose its node
   // by chance. If more do, the edit may be the cause.
   const lostCanaries = unready.filter(
