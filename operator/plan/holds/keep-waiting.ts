@@ -7,7 +7,7 @@ import { findFleetRule, joinReasons, phaseOf } from '../../../lib/model/reasons.
 import type { Millis, Reason } from '../../../lib/model/situation.ts';
 import { earliest, earliestAfter } from '../../../lib/model/words.ts';
 import type { ActiveView, StepResult } from '../state/index.ts';
-import { currentHold, queuedRevision } from './holds.ts';
+import { currentHold, listHolds, queuedRevision } from './holds.ts';
 
 type WaitOptions = {
   readonly waitsFor?: readonly Reason[];
@@ -31,7 +31,9 @@ export function keepWaiting(
   // is already stopped stays so until no hold is left. For example, a pause ends while a newer edit
   // is waiting 2 s for its template: the rollout stays Held during that wait.
   const staysHeld = view.rollout.pace === 'Held' && hold !== null;
-  const paceInTime = stopsDeadline(reasons) || staysHeld ? 'Held' : 'Moving';
+  // The message shows one hold, and a routine one can hide a stop of the fleet.
+  const isStopped = hold !== null && listHolds(view).some((it) => stopsDeadline(it.reasons));
+  const paceInTime = stopsDeadline(reasons) || staysHeld || isStopped ? 'Held' : 'Moving';
   const pace = isOverdue ? 'Overdue' : paceInTime;
   // Pods are judged in every wait, even after a failure. No event reports their timeouts.
   const timeouts = view.answers.map(({ pod, answer }) =>

@@ -88,6 +88,18 @@ test('a rollback stops the others, also while its second try is pending', async 
   await expect(900, 'good 2', 3, 3, 3);
 });
 
+test('a stop holds the deadline, also while the message names the next edit', async () => {
+  const { shops, b, c } = await createShops({}, [], { waves: [wave(1, 60), wave('100%', 10)] });
+  shops.edit('good 2');
+  assert.ok(await shops.runs(200, () => b.with('good 2') === 1 && c.with('good 2') === 1));
+  await shops.runs(10);
+  c.say({ abort: ALICE });
+  b.text = 'good 3';
+  await shops.runs(2);
+  assert.deepEqual(listReasons(b).slice(0, 2), ['RevisionComesNext', 'AwaitingTemplate']);
+  assert.equal(b.progress?.pace, 'Held');
+});
+
 /** Each tenant gets its own text. */
 function editOwnValues({ tenants }: ManyNamespaces, text: string): void {
   for (const it of tenants) it.text = `${text} of ${it.name}`;
