@@ -78,7 +78,7 @@ story(
     );
     assert.match(
       message ?? '',
-      /Why: .* Gate errors: Prometheus at http:\S+ refuses the query: .*parse error/,
+      /Why: gate errors: Prometheus at http:\S+ refuses the query: .*parse error/,
     );
     await gated(testApp, { metrics: [errorsGate(address)] });
     assert.equal((await testApp.ended(testApp.status().rollout ?? 0)).status?.outcome, 'Succeeded');
