@@ -2914,7 +2914,7 @@ spec:
                             - kind
                           properties:
                             kind:
-                              description: "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back."
+                              description: "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Split: a gate found the fault on stable, too. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back."
                               type: string
                               enum:
                                 - Plain
@@ -2922,6 +2922,7 @@ spec:
                                 - Gate
                                 - Unjudged
                                 - Rejection
+                                - Split
                                 - Exit
                                 - Log
                                 - Back
@@ -3027,7 +3028,7 @@ spec:
                             - kind
                           properties:
                             kind:
-                              description: "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back."
+                              description: "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Split: a gate found the fault on stable, too. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back."
                               type: string
                               enum:
                                 - Plain
@@ -3035,6 +3036,7 @@ spec:
                                 - Gate
                                 - Unjudged
                                 - Rejection
+                                - Split
                                 - Exit
                                 - Log
                                 - Back
@@ -3235,7 +3237,7 @@ spec:
                             - kind
                           properties:
                             kind:
-                              description: "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back."
+                              description: "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Split: a gate found the fault on stable, too. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back."
                               type: string
                               enum:
                                 - Plain
@@ -3243,6 +3245,7 @@ spec:
                                 - Gate
                                 - Unjudged
                                 - Rejection
+                                - Split
                                 - Exit
                                 - Log
                                 - Back

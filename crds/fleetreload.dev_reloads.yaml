@@ -349,7 +349,7 @@ spec:
                             - kind
                           properties:
                             kind:
-                              description: "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back."
+                              description: "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Split: a gate found the fault on stable, too. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back."
                               type: string
                               enum:
                                 - Plain
@@ -357,6 +357,7 @@ spec:
                                 - Gate
                                 - Unjudged
                                 - Rejection
+                                - Split
                                 - Exit
                                 - Log
                                 - Back

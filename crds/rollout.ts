@@ -11,9 +11,9 @@ import { SOURCES_MAX } from './source.ts';
 
 const Clause = z.object({
   kind: z
-    .enum(['Plain', 'Person', 'Gate', 'Unjudged', 'Rejection', 'Exit', 'Log', 'Back'])
+    .enum(['Plain', 'Person', 'Gate', 'Unjudged', 'Rejection', 'Split', 'Exit', 'Log', 'Back'])
     .describe(
-      "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back.",
+      "Person: begins with a user's name. Gate, Unjudged: a gate's result, or that it has none. Rejection: a gate found a refusal in the log. Split: a gate found the fault on stable, too. Exit: has an exit code. Log: the command that shows the log. Back: the old files are back.",
     ),
   gate: textField(63).optional().describe('The gate that the clause is about.'),
   semicolons: positiveInt().optional().describe('The number of semicolons inside the clause.'),

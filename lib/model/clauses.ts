@@ -7,7 +7,16 @@ import { cut } from '../text/cut.ts';
 
 /** crds/rollout.ts documents the fields, and has the same limit. */
 export type Clause = {
-  readonly kind: 'Plain' | 'Person' | 'Gate' | 'Unjudged' | 'Rejection' | 'Exit' | 'Log' | 'Back';
+  readonly kind:
+    | 'Plain'
+    | 'Person'
+    | 'Gate'
+    | 'Unjudged'
+    | 'Rejection'
+    | 'Split'
+    | 'Exit'
+    | 'Log'
+    | 'Back';
   readonly gate?: string | undefined;
   readonly semicolons?: number | undefined;
 };

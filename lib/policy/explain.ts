@@ -108,7 +108,7 @@ function explainSuccess(
 
 /** The clause begins the result of a gate. */
 function isVerdict({ kind }: ClauseText): boolean {
-  return kind === 'Gate' || kind === 'Unjudged' || kind === 'Rejection';
+  return kind === 'Gate' || kind === 'Unjudged' || kind === 'Rejection' || kind === 'Split';
 }
 
 /** The first clause, and those before the next one that `isEnd`. */

@@ -72,6 +72,19 @@ for (const reason of ['GateFailed', 'WorseThanBefore'] as const)
     );
   });
 
+test('a change that splits a cluster gets the advice for that, however long its cause is', () => {
+  const split = { ...FAILURE, reason: 'WorseThanBefore', clauses: [{ kind: 'Split' }] } as const;
+  const advice =
+    'If the pods need it all at once, annotate the source with fleetreload.dev/urgent (a Secret then has no rollback), and run kubectl reload retry web -n shop --reason urgent';
+  const stepOf = (message: string) => message.split('Next step: ')[1];
+  assert.equal(stepOf(show([split], failedBy('errors'))), `fix or revert the change. ${advice}`);
+  const paused = { ...failedBy('errors'), quarantined: [] };
+  assert.equal(
+    stepOf(show([split, { reason: 'AwaitingDecision' }], paused)),
+    `to roll back, run kubectl reload abort web -n shop. ${advice}`,
+  );
+});
+
 test('intended errors need no retry while the rollout waits for a decision', () => {
   const paused = { ...failedBy('errors'), quarantined: [] };
   const message = show([FAILURE, { reason: 'AwaitingDecision' }], paused);

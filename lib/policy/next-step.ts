@@ -42,17 +42,25 @@ export function sayNextStep(
   if (isRevoked && hasFailed)
     return 'fix the change, but do not revert the Secret: its old value is revoked';
   const repair = chosen.command === 'fix' ? sayHandleRepair(policy, statements) : null;
-  const facts = { ...chosen, isRefused, hasStableServed: wasStableServing(status) };
+  const isSplit = statements.some(({ clauses }) => clauses[0]?.kind === 'Split');
+  const facts = { ...chosen, isRefused, isSplit, hasStableServed: wasStableServing(status) };
   const revert = isRevoked ? null : sayRevert(facts, statements, evidence);
   const { name, namespace } = metadata;
   const given = { policy: name, namespace, frozenNamespace: memory?.frozenNamespace, isRefused };
   const step = repair ?? revert ?? COMMANDS[chosen.command]({ ...chosen, ...given });
-  const mayBeIntended = isAboutFailure(facts) && hasOnlyErrorsGateFailed(status, statements);
+  if (!isAboutFailure(facts)) return step;
+  // No semicolon: a long message would lose this advice as a second step.
+  if (isSplit) return `${step}. ${sayAllAtOnce(metadata)}`;
+  const mayBeIntended = hasOnlyErrorsGateFailed(status, statements);
   return mayBeIntended ? `${step}; ${sayIfIntended(metadata, isRefused)}` : step;
 }
 
 function isAboutFailure({ command, isRefused }: Choice & RevertFacts): boolean {
   return command === 'abort' || (command === 'fix' && isRefused);
+}
+
+function sayAllAtOnce({ name, namespace }: Explained['metadata']): string {
+  return `If the pods need it all at once, annotate the source with fleetreload.dev/urgent (a Secret then has no rollback), and run kubectl reload retry ${name} -n ${namespace} --reason urgent`;
 }
 
 function sayIfIntended({ name, namespace }: Explained['metadata'], isRefused: boolean): string {
@@ -86,16 +94,17 @@ function sayHandleRepair(
     : null;
 }
 
-type RevertFacts = { readonly isRefused: boolean; readonly hasStableServed: boolean };
+type RevertFacts = Readonly<Record<'isRefused' | 'isSplit' | 'hasStableServed', boolean>>;
 
 /** Null if the reason's own command is the better step. */
 function sayRevert(
-  { command, isInMessage, isRefused, hasStableServed }: Choice & RevertFacts,
+  { command, isInMessage, isRefused, isSplit, hasStableServed }: Choice & RevertFacts,
   statements: readonly Statement[],
   { change, isOnPage = false }: AdviceEvidence,
 ): string | null {
   const isFix = command === 'fix' && isRefused;
-  if (change === undefined) return isFix && isOnPage ? 'fix or revert the change' : null;
+  if (change === undefined)
+    return isFix && (isOnPage || isSplit) ? 'fix or revert the change' : null;
   const revert = oneLine(adviseRevert(change, { isOnPage }));
   if (isFix || command === 'plan') return `fix the change, or ${revert}`;
   const has = (wanted: string) => statements.some(({ code }) => code === wanted);

@@ -19,12 +19,7 @@ import {
   setDenialsAside,
 } from './samples/denials.ts';
 import { countAnswers, NO_SAMPLE, type Sample, sumSamples, sumValues } from './samples/sample.ts';
-import {
-  type AgainstBefore,
-  describeSharedFault,
-  findSharedFault,
-  withAdvice,
-} from './shared-fault.ts';
+import { type AgainstBefore, describeSharedFault, findSharedFault } from './shared-fault.ts';
 import { MIN_REQUESTS_PER_SECOND } from './signals/signal-kind.ts';
 
 /** What a bake has shown of one workload so far. */
@@ -168,7 +163,7 @@ function addSharedFault(
   // A rollout that cannot roll back must continue, or the cluster stays split. So must an urgent
   // edit. In a last try, no later check could show that the restart alone caused the fault.
   const isReportOnly = measure.isReportOnly || measure.alsoOn !== undefined || measure.isLastTry;
-  if (!isReportOnly) return findWorst([withAdvice(shared), verdict]) ?? verdict;
+  if (!isReportOnly) return findWorst([shared, verdict]) ?? verdict;
   return hasFault(verdict)
     ? verdict
     : { ...verdict, finding: 'MoreErrors', message: `tolerated: ${shared.message}` };

@@ -433,9 +433,8 @@ const SPLIT: Given = {
 test('a fault that begins on both sides with the canary fails after four intervals', async () => {
   const early = await measure(3, SPLIT);
   assert.deepEqual([early.state, early.hasSeenEnough], ['rising', undefined]);
-  const { state, isAgainstBefore, message } = await measure(4, SPLIT);
-  assert.deepEqual([state, isAgainstBefore], ['certain', true]);
-  assert.match(message, /all at once.*Secret has no rollback/);
+  const { state, isAgainstBefore, isSplit } = await measure(4, SPLIT);
+  assert.deepEqual([state, isAgainstBefore, isSplit], ['certain', true, true]);
 });
 
 test('a shared fault is checked again after the rollback', async () => {

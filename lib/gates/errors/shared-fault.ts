@@ -19,9 +19,6 @@ export type AgainstBefore = { readonly canary: Comparison; readonly stable: Comp
 /** A cluster that gets a new member may need half a minute to settle. */
 const CONCLUSIVE_INTERVALS = 4;
 
-const ADVICE =
-  'If the rollback fixes this, the pods may need the change all at once: annotate the source with fleetreload.dev/urgent, and retry (an urgent Secret has no rollback)';
-
 /** The finding has the counts of the pods on stable. */
 export function findSharedFault({ canary, stable }: AgainstBefore): Finding | undefined {
   const streak = stable.streaks.find(
@@ -42,12 +39,7 @@ export function describeSharedFault(
   const verdict = describeFault(stable, fault, { canary: podsOnStable, stable: 'before' });
   return {
     ...verdict,
+    isSplit: true,
     message: `pods on stable fail like the canary since it started: ${verdict.message}`,
   };
-}
-
-export function withAdvice(verdict: ComparisonVerdict): ComparisonVerdict {
-  return verdict.state === 'certain'
-    ? { ...verdict, message: `${verdict.message}. ${ADVICE}` }
-    : verdict;
 }

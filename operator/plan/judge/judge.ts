@@ -79,8 +79,10 @@ function awaitsReleasePods(view: ActiveView): boolean {
 
 function failureOfGates(view: ActiveView, failed: readonly GateVerdict[]): Failure {
   const refusalGate = findRefusalGate(view.policy)?.name;
-  const say = (it: GateVerdict) =>
-    sayVerdict(it, it.isRejection || it.gate === refusalGate ? 'Rejection' : 'Gate');
+  const say = (it: GateVerdict) => {
+    if (it.isSplit) return sayVerdict(it, 'Split');
+    return sayVerdict(it, it.isRejection || it.gate === refusalGate ? 'Rejection' : 'Gate');
+  };
   return {
     reason: reasonOfFailedGates(view, failed),
     ...listMessages(failed.map(say)),

@@ -266,7 +266,10 @@ suite('unknown formats', { concurrency: true }, () => {
   twoWaveStory('an edit that splits a cluster goes back, and its advice works', async (testApp) => {
     using _ = sendStrangers(testApp, (_own, all) => all.includes('v1') && all.includes('v2'));
     await testApp.patch(waves('2m'));
-    assert.match(await refusal(testApp, {}), /all at once: .*fleetreload.dev\/urgent, and retry/);
+    assert.match(
+      await refusal(testApp, {}),
+      /all at once, .*fleetreload.dev\/urgent .* reload retry web/,
+    );
     const inNamespace = ['-n', testApp.namespace];
     await kubectl(['annotate', 'cm/web-config', 'fleetreload.dev/urgent=split', ...inNamespace]);
     await plugin(['retry', 'web', '--reason=split', ...inNamespace]);
