@@ -25,6 +25,7 @@ import {
   runsOrIsAskedFor,
   stablePods,
   startedPods,
+  wasUnhealthyBefore,
 } from '../pods/index.ts';
 import { isActive, isPromoted, type Snapshot, type View } from '../state/index.ts';
 import { findOpenWave, waveSize } from './waves.ts';
@@ -105,6 +106,7 @@ function eligiblePods(snapshot: Snapshot, pods: readonly TargetPod[]): readonly 
 export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
   const { candidate, rollout } = snapshot;
   if (candidate === null || pod.role === 'stable' || pod.role === 'ignored') return false;
+  if (wasLeftBehind(snapshot, pod)) return false;
   const isSilentCanary =
     pod.link.kind === 'unreported' && isActive(rollout) && rollout.canaries.includes(pod.uid);
   return (
@@ -113,6 +115,18 @@ export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
     isUnreported(snapshot, pod) ||
     isSilentCanary
   );
+}
+
+/**
+ * The pod was down, and never got the edit that is now being reverted. It says nothing about the
+ * way back, so it must not stop the other pods.
+ */
+function wasLeftBehind({ rollout, candidate, state }: Snapshot, pod: TargetPod): boolean {
+  const { noWaves, startedAt } = rollout;
+  if (noWaves !== 'GoingBack' || startedAt === null || !reloadsInPlace(pod)) return false;
+  const hasKeptCandidate =
+    pod.running?.revision === candidate && pod.running.at < (state.stable?.since ?? 0);
+  return hasKeptCandidate && pod.asked === null && wasUnhealthyBefore(pod, startedAt);
 }
 
 /**
