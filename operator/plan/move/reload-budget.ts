@@ -30,7 +30,7 @@ import {
   timeoutMs,
   wasOnceReady,
 } from '../pods/index.ts';
-import { lastFailure, type Snapshot } from '../state/index.ts';
+import { isGoingBack, lastFailure, type Snapshot } from '../state/index.ts';
 
 export type ReloadBudget = {
   /** Reserves budget for the pod. Returns false if none is left. */
@@ -152,10 +152,11 @@ function podsUnreadySinceStart(snapshot: Snapshot): readonly TargetPod[] {
   const { pods, rollout, candidate, stable } = snapshot;
   const { startedAt } = rollout;
   if (startedAt === null) return [];
+  // In a revert, a pod that was down on the old content must not keep the others from returning.
+  const isRetriedEdit =
+    rollout.startedBy?.kind === 'Retry' && candidate !== stable && !isGoingBack(rollout);
   const countsFrom = ({ running }: TargetPod) =>
-    running?.revision === candidate && candidate !== null && candidate !== stable
-      ? Math.min(running.at, startedAt)
-      : startedAt;
+    isRetriedEdit && running?.revision === candidate ? Math.min(running.at, startedAt) : startedAt;
   const unready = pods
     .filter((pod) => pod.managed && !pod.ready && wasOnceReady(pod))
     .filter((pod) => isSince(pod.unreadySince ?? 0, countsFrom(pod)));
