@@ -73,15 +73,22 @@ for (const reason of ['GateFailed', 'WorseThanBefore'] as const)
   });
 
 test('a change that splits a cluster gets the advice for that, however long its cause is', () => {
-  const split = { ...FAILURE, reason: 'WorseThanBefore', clauses: [{ kind: 'Split' }] } as const;
-  const advice =
-    'If the pods need it all at once, annotate the source with fleetreload.dev/urgent (a Secret then has no rollback), and run kubectl reload retry web -n shop --reason urgent';
+  const clauses = [{ kind: 'Gate' }, { kind: 'Split' }] as const;
+  const split = {
+    ...FAILURE,
+    reason: 'GateFailed',
+    text: `a; ${'x'.repeat(600)}`,
+    clauses,
+  } as const;
   const stepOf = (message: string) => message.split('Next step: ')[1];
-  assert.equal(stepOf(show([split], failedBy('errors'))), `fix or revert the change. ${advice}`);
+  assert.equal(
+    stepOf(show([split], failedBy('errors'))),
+    `fix or revert the change. If the rollback cures the errors, the pods may need the change all at once: run kubectl reload retry web -n shop --reason split && ${PROMOTE}`,
+  );
   const paused = { ...failedBy('errors'), quarantined: [] };
   assert.equal(
     stepOf(show([split, { reason: 'AwaitingDecision' }], paused)),
-    `to roll back, run kubectl reload abort web -n shop. ${advice}`,
+    `to roll back, run kubectl reload abort web -n shop. If the pods need the change all at once, run ${PROMOTE}`,
   );
 });
 

@@ -42,7 +42,7 @@ export function sayNextStep(
   if (isRevoked && hasFailed)
     return 'fix the change, but do not revert the Secret: its old value is revoked';
   const repair = chosen.command === 'fix' ? sayHandleRepair(policy, statements) : null;
-  const isSplit = statements.some(({ clauses }) => clauses[0]?.kind === 'Split');
+  const isSplit = statements.flatMap((it) => it.clauses).some(({ kind }) => kind === 'Split');
   const facts = { ...chosen, isRefused, isSplit, hasStableServed: wasStableServing(status) };
   const revert = isRevoked ? null : sayRevert(facts, statements, evidence);
   const { name, namespace } = metadata;
@@ -50,23 +50,32 @@ export function sayNextStep(
   const step = repair ?? revert ?? COMMANDS[chosen.command]({ ...chosen, ...given });
   if (!isAboutFailure(facts)) return step;
   // No semicolon: a long message would lose this advice as a second step.
-  if (isSplit) return `${step}. ${sayAllAtOnce(metadata)}`;
-  const mayBeIntended = hasOnlyErrorsGateFailed(status, statements);
-  return mayBeIntended ? `${step}; ${sayIfIntended(metadata, isRefused)}` : step;
+  if (isSplit)
+    return `${step}. ${sayIfSplit(isRefused)} ${sayOverride(metadata, isRefused, 'split')}`;
+  if (!hasOnlyErrorsGateFailed(status, statements)) return step;
+  return `${step}; if the errors are intended, ${sayOverride(metadata, isRefused, 'intended')}`;
 }
 
 function isAboutFailure({ command, isRefused }: Choice & RevertFacts): boolean {
   return command === 'abort' || (command === 'fix' && isRefused);
 }
 
-function sayAllAtOnce({ name, namespace }: Explained['metadata']): string {
-  return `If the pods need it all at once, annotate the source with fleetreload.dev/urgent (a Secret then has no rollback), and run kubectl reload retry ${name} -n ${namespace} --reason urgent`;
+/** An outage elsewhere looks like a split. Only a rollback can tell them apart. */
+function sayIfSplit(isRefused: boolean): string {
+  return isRefused
+    ? 'If the rollback cures the errors, the pods may need the change all at once:'
+    : 'If the pods need the change all at once,';
 }
 
-function sayIfIntended({ name, namespace }: Explained['metadata'], isRefused: boolean): string {
+/** The commands that give a failed change to all pods, without its gates. */
+function sayOverride(
+  { name, namespace }: Explained['metadata'],
+  isRefused: boolean,
+  why: string,
+): string {
   const promote = `kubectl reload promote ${name} -n ${namespace} --full`;
-  const retry = `kubectl reload retry ${name} -n ${namespace} --reason intended`;
-  return `if the errors are intended, run ${isRefused ? `${retry} && ${promote}` : promote}`;
+  const retry = `kubectl reload retry ${name} -n ${namespace} --reason ${why}`;
+  return `run ${isRefused ? `${retry} && ${promote}` : promote}`;
 }
 
 /** That gate cannot tell a maintenance page from an outage. Nobody intends a rejected file. */

@@ -263,13 +263,22 @@ suite('unknown formats', { concurrency: true }, () => {
     );
   });
 
+  const splits = (_own: string, all: string[]) => all.includes('v1') && all.includes('v2');
+
   twoWaveStory('an edit that splits a cluster goes back, and its advice works', async (testApp) => {
-    using _ = sendStrangers(testApp, (_own, all) => all.includes('v1') && all.includes('v2'));
+    using _ = sendStrangers(testApp, splits);
     await testApp.patch(waves('2m'));
-    assert.match(
-      await refusal(testApp, {}),
-      /all at once, .*fleetreload.dev\/urgent .* reload retry web/,
-    );
+    const advice = /all at once: run kubectl reload (.+) && kubectl reload (.+)$/;
+    const message = await refusal(testApp, {});
+    assert.match(message, advice);
+    for (const command of advice.exec(message)?.slice(1) ?? []) await plugin(command.split(' '));
+    await waitForMessage(testApp, /is stable: .*skipped the last bake/);
+  });
+
+  twoWaveStory('an edit that has split a cluster passes as an urgent one', async (testApp) => {
+    using _ = sendStrangers(testApp, splits);
+    await testApp.patch(waves('2m'));
+    assert.match(await refusal(testApp, {}), /pods on stable fail like the canary/);
     const inNamespace = ['-n', testApp.namespace];
     await kubectl(['annotate', 'cm/web-config', 'fleetreload.dev/urgent=split', ...inNamespace]);
     await plugin(['retry', 'web', '--reason=split', ...inNamespace]);
