@@ -30,7 +30,7 @@ import {
   timeoutMs,
   wasOnceReady,
 } from '../pods/index.ts';
-import { isGoingBack, lastFailure, type Snapshot } from '../state/index.ts';
+import { lastFailure, type Snapshot } from '../state/index.ts';
 
 export type ReloadBudget = {
   /** Reserves budget for the pod. Returns false if none is left. */
@@ -149,14 +149,15 @@ export function settleDeadlines(snapshot: Snapshot): readonly Millis[] {
  * that were not Ready before it, such as standbys, use no budget.
  */
 function podsUnreadySinceStart(snapshot: Snapshot): readonly TargetPod[] {
-  const { pods, rollout, candidate, stable } = snapshot;
+  const { pods, rollout, candidate, stable, state } = snapshot;
   const { startedAt } = rollout;
   if (startedAt === null) return [];
-  // In a revert, a pod that was down on the old content must not keep the others from returning.
-  const isRetriedEdit =
-    rollout.startedBy?.kind === 'Retry' && candidate !== stable && !isGoingBack(rollout);
+  const isRetriedEdit = rollout.startedBy?.kind === 'Retry' && candidate !== stable;
+  // A pod that has the candidate from before stable was left behind, and not broken by a try.
   const countsFrom = ({ running }: TargetPod) =>
-    isRetriedEdit && running?.revision === candidate ? Math.min(running.at, startedAt) : startedAt;
+    isRetriedEdit && running?.revision === candidate && running.at >= (state.stable?.since ?? 0)
+      ? Math.min(running.at, startedAt)
+      : startedAt;
   const unready = pods
     .filter((pod) => pod.managed && !pod.ready && wasOnceReady(pod))
     .filter((pod) => isSince(pod.unreadySince ?? 0, countsFrom(pod)));

@@ -81,7 +81,9 @@ export function reachedPods(snapshot: Snapshot, order: readonly TargetPod[]): re
 /** A wave skips disconnected pods, and usually those that are merely unready. */
 function eligiblePods(snapshot: Snapshot, pods: readonly TargetPod[]): readonly TargetPod[] {
   const { rollout, replacesPods } = snapshot;
-  const connected = pods.filter(({ link }) => link.kind === 'connected');
+  const connected = pods.filter(
+    (pod) => pod.link.kind === 'connected' && !wasLeftBehind(snapshot, pod),
+  );
   // If all pods are down, a fix can only be tried on an unready pod.
   if (areAllPodsDown(snapshot)) return connected;
   const replacesWithoutWaves = replacesPods && rollout.noWaves !== null;
