@@ -85,6 +85,7 @@ test('a change that splits a cluster gets the advice for that, however long its 
     stepOf(show([split], failedBy('errors'))),
     `fix or revert the change. If the rollback cures the errors, the pods may need the change all at once: run kubectl reload retry web -n shop --reason split && ${PROMOTE}`,
   );
+  assert.doesNotMatch(show([split], failedBy('errors', 'checkout')), /promote/);
   const paused = { ...failedBy('errors'), quarantined: [] };
   assert.equal(
     stepOf(show([split, { reason: 'AwaitingDecision' }], paused)),

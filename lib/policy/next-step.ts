@@ -42,17 +42,18 @@ export function sayNextStep(
   if (isRevoked && hasFailed)
     return 'fix the change, but do not revert the Secret: its old value is revoked';
   const repair = chosen.command === 'fix' ? sayHandleRepair(policy, statements) : null;
-  const isSplit = statements.flatMap((it) => it.clauses).some(({ kind }) => kind === 'Split');
+  const mayOverride = hasOnlyErrorsGateFailed(status, statements);
+  const isSplit =
+    mayOverride && statements.flatMap((it) => it.clauses).some(({ kind }) => kind === 'Split');
   const facts = { ...chosen, isRefused, isSplit, hasStableServed: wasStableServing(status) };
   const revert = isRevoked ? null : sayRevert(facts, statements, evidence);
   const { name, namespace } = metadata;
   const given = { policy: name, namespace, frozenNamespace: memory?.frozenNamespace, isRefused };
   const step = repair ?? revert ?? COMMANDS[chosen.command]({ ...chosen, ...given });
-  if (!isAboutFailure(facts)) return step;
+  if (!mayOverride || !isAboutFailure(facts)) return step;
   // No semicolon: a long message would lose this advice as a second step.
   if (isSplit)
     return `${step}. ${sayIfSplit(isRefused)} ${sayOverride(metadata, isRefused, 'split')}`;
-  if (!hasOnlyErrorsGateFailed(status, statements)) return step;
   return `${step}; if the errors are intended, ${sayOverride(metadata, isRefused, 'intended')}`;
 }
 
