@@ -42,41 +42,42 @@ export function sayNextStep(
   if (isRevoked && hasFailed)
     return 'fix the change, but do not revert the Secret: its old value is revoked';
   const repair = chosen.command === 'fix' ? sayHandleRepair(policy, statements) : null;
-  const mayOverride = hasOnlyErrorsGateFailed(status, statements);
-  const isSplit =
-    mayOverride && statements.flatMap((it) => it.clauses).some(({ kind }) => kind === 'Split');
-  const facts = { ...chosen, isRefused, isSplit, hasStableServed: wasStableServing(status) };
+  const excuse = findExcuse(status, statements);
+  const facts = { ...chosen, isRefused, excuse, hasStableServed: wasStableServing(status) };
   const revert = isRevoked ? null : sayRevert(facts, statements, evidence);
   const { name, namespace } = metadata;
   const given = { policy: name, namespace, frozenNamespace: memory?.frozenNamespace, isRefused };
   const step = repair ?? revert ?? COMMANDS[chosen.command]({ ...chosen, ...given });
-  if (!mayOverride || !isAboutFailure(facts)) return step;
-  // No semicolon: a long message would lose this advice as a second step.
-  if (isSplit)
-    return `${step}. ${sayIfSplit(isRefused)} ${sayOverride(metadata, isRefused, 'split')}`;
-  return `${step}; if the errors are intended, ${sayOverride(metadata, isRefused, 'intended')}`;
+  return excuse && isAboutFailure(facts) ? step + sayOverride(metadata, isRefused, excuse) : step;
 }
 
 function isAboutFailure({ command, isRefused }: Choice & RevertFacts): boolean {
   return command === 'abort' || (command === 'fix' && isRefused);
 }
 
-/** An outage elsewhere looks like a split. Only a rollback can tell them apart. */
-function sayIfSplit(isRefused: boolean): string {
-  return isRefused
-    ? 'If the rollback cures the errors, the pods may need the change all at once:'
-    : 'If the pods need the change all at once,';
+/** Why a change may be good although the gate `errors` has failed. */
+type Excuse = 'split' | 'intended';
+
+function findExcuse(status: ReloadPolicyStatus, statements: readonly Statement[]): Excuse | null {
+  if (!hasOnlyErrorsGateFailed(status, statements)) return null;
+  const clauses = statements.flatMap((it) => it.clauses);
+  return clauses.some(({ kind }) => kind === 'Split') ? 'split' : 'intended';
 }
 
-/** The commands that give a failed change to all pods, without its gates. */
+/** Continues a step with the commands that give the failed change to all pods. */
 function sayOverride(
   { name, namespace }: Explained['metadata'],
   isRefused: boolean,
-  why: string,
+  excuse: Excuse,
 ): string {
   const promote = `kubectl reload promote ${name} -n ${namespace} --full`;
-  const retry = `kubectl reload retry ${name} -n ${namespace} --reason ${why}`;
-  return `run ${isRefused ? `${retry} && ${promote}` : promote}`;
+  const retry = `kubectl reload retry ${name} -n ${namespace} --reason ${excuse}`;
+  const run = `run ${isRefused ? `${retry} && ${promote}` : promote}`;
+  if (excuse === 'intended') return `; if the errors are intended, ${run}`;
+  // A long message loses what follows a semicolon. Only a rollback tells a split from an outage.
+  return isRefused
+    ? `. If the rollback cures the errors, the pods may need the change all at once: ${run}`
+    : `. If the pods need the change all at once, ${run}`;
 }
 
 /** That gate cannot tell a maintenance page from an outage. Nobody intends a rejected file. */
@@ -104,17 +105,21 @@ function sayHandleRepair(
     : null;
 }
 
-type RevertFacts = Readonly<Record<'isRefused' | 'isSplit' | 'hasStableServed', boolean>>;
+type RevertFacts = {
+  readonly isRefused: boolean;
+  readonly excuse: Excuse | null;
+  readonly hasStableServed: boolean;
+};
 
 /** Null if the reason's own command is the better step. */
 function sayRevert(
-  { command, isInMessage, isRefused, isSplit, hasStableServed }: Choice & RevertFacts,
+  { command, isInMessage, isRefused, excuse, hasStableServed }: Choice & RevertFacts,
   statements: readonly Statement[],
   { change, isOnPage = false }: AdviceEvidence,
 ): string | null {
   const isFix = command === 'fix' && isRefused;
   if (change === undefined)
-    return isFix && (isOnPage || isSplit) ? 'fix or revert the change' : null;
+    return isFix && (isOnPage || excuse === 'split') ? 'fix or revert the change' : null;
   const revert = oneLine(adviseRevert(change, { isOnPage }));
   if (isFix || command === 'plan') return `fix the change, or ${revert}`;
   const has = (wanted: string) => statements.some(({ code }) => code === wanted);
