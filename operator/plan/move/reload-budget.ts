@@ -19,6 +19,7 @@ import {
   allowedUnavailable,
   byName,
   hasReloaded,
+  isNewerThanStable,
   isSince,
   isStarted,
   readyDeadline,
@@ -149,14 +150,15 @@ export function settleDeadlines(snapshot: Snapshot): readonly Millis[] {
  * that were not Ready before it, such as standbys, use no budget.
  */
 function podsUnreadySinceStart(snapshot: Snapshot): readonly TargetPod[] {
-  const { pods, rollout, candidate, stable, state } = snapshot;
+  const { pods, rollout, candidate, stable } = snapshot;
   const { startedAt } = rollout;
   if (startedAt === null) return [];
   const isRetriedEdit = rollout.startedBy?.kind === 'Retry' && candidate !== stable;
-  // A pod that has the candidate from before stable was left behind, and not broken by a try.
-  const countsFrom = ({ running }: TargetPod) =>
-    isRetriedEdit && running?.revision === candidate && running.at >= (state.stable?.since ?? 0)
-      ? Math.min(running.at, startedAt)
+  // In a retry, a canary of the earlier try counts from when it got the edit. A pod that only
+  // missed the present stable, and so still has that content, was no canary.
+  const countsFrom = (pod: TargetPod) =>
+    isRetriedEdit && pod.running?.revision === candidate && isNewerThanStable(pod, snapshot)
+      ? Math.min(pod.running.at, startedAt)
       : startedAt;
   const unready = pods
     .filter((pod) => pod.managed && !pod.ready && wasOnceReady(pod))

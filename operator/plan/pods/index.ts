@@ -44,6 +44,7 @@ export {
 export {
   countedRevision,
   isEditUnread,
+  isNewerThanStable,
   isOnSuperseded,
   isPinnedTo,
   isSentBack,

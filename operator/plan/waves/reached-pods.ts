@@ -16,6 +16,7 @@ import {
   isFailing,
   isInWaves,
   isLate,
+  isNewerThanStable,
   isOnSuperseded,
   isSince,
   isUnreported,
@@ -123,11 +124,11 @@ export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
  * The pod was down, and never got the edit that is now being reverted. It says nothing about the
  * way back, so it must not stop the other pods.
  */
-function wasLeftBehind({ rollout, candidate, state }: Snapshot, pod: TargetPod): boolean {
-  const { noWaves, startedAt } = rollout;
+function wasLeftBehind(snapshot: Snapshot, pod: TargetPod): boolean {
+  const { noWaves, startedAt } = snapshot.rollout;
   if (noWaves !== 'GoingBack' || startedAt === null || !reloadsInPlace(pod)) return false;
   const hasKeptCandidate =
-    pod.running?.revision === candidate && pod.running.at < (state.stable?.since ?? 0);
+    pod.running?.revision === snapshot.candidate && !isNewerThanStable(pod, snapshot);
   return hasKeptCandidate && pod.asked === null && wasUnhealthyBefore(pod, startedAt);
 }
 
