@@ -1342,7 +1342,7 @@ spec:
                     - rule: "!has(self.exec) || !has(self.metrics) || self.exec.all(h, !self.metrics.exists(m, m.name == h.name))"
                       message: gate names must be unique across exec and metrics
                 maxUnavailable:
-                  description: The maximum number of pods that can be unavailable at the same time, because they are being updated or became unready during the rollout. A retry also counts the pods that the earlier try left unready. It also applies to pods that still serve in a rollback. Can be a number or a percentage of all pods, rounded down to a minimum of 1.
+                  description: The maximum number of pods that can be unavailable at the same time, because they are being updated or became unready during the rollout. A retry also counts the unready pods that still run the edit. It also applies to pods that still serve in a rollback. Can be a number or a percentage of all pods, rounded down to a minimum of 1.
                   default: 25%
                   maxLength: 32
                   x-kubernetes-int-or-string: true

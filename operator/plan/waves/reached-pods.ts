@@ -121,15 +121,15 @@ export function hasSlot(snapshot: Snapshot, pod: TargetPod): boolean {
 }
 
 /**
- * The pod was down, and never got the edit that is now being reverted. It says nothing about the
- * way back, so it must not stop the other pods.
+ * The pod never got stable, and the rollout goes back to what it has. If it is away, or was down
+ * before, it says nothing about the way back. So it must not stop the other pods.
  */
 function wasLeftBehind(snapshot: Snapshot, pod: TargetPod): boolean {
-  const { noWaves, startedAt } = snapshot.rollout;
-  if (noWaves !== 'GoingBack' || startedAt === null || !reloadsInPlace(pod)) return false;
-  const hasKeptCandidate =
-    pod.running?.revision === snapshot.candidate && !isNewerThanStable(pod, snapshot);
-  return hasKeptCandidate && pod.asked === null && wasUnhealthyBefore(pod, startedAt);
+  const { rollout, candidate, stable, state } = snapshot;
+  if (candidate === stable || pod.running?.revision !== candidate) return false;
+  if (!state.earlier.some(({ revision }) => revision === candidate)) return false;
+  if (!reloadsInPlace(pod) || pod.asked !== null || isNewerThanStable(pod, snapshot)) return false;
+  return pod.link.kind !== 'connected' || wasUnhealthyBefore(pod, rollout.startedAt ?? 0);
 }
 
 /**
