@@ -86,7 +86,8 @@ function eligiblePods(snapshot: Snapshot, pods: readonly TargetPod[]): readonly 
     (pod) => pod.link.kind === 'connected' && !wasLeftBehind(snapshot, pod),
   );
   // If all pods are down, a fix can only be tried on an unready pod.
-  if (areAllPodsDown(snapshot)) return connected;
+  const others = snapshot.pods.filter((pod) => !wasLeftBehind(snapshot, pod));
+  if (areAllPodsDown({ ...snapshot, pods: others })) return connected;
   const replacesWithoutWaves = replacesPods && rollout.noWaves !== null;
   if (replacesWithoutWaves) return connected;
 
