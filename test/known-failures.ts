@@ -27,7 +27,14 @@ export const APPS: readonly KnownFailure[] = [
 }));
 
 /** Stories of `make suite NAME=twin`. */
-export const TWIN: readonly KnownFailure[] = [];
+export const TWIN: readonly KnownFailure[] = [
+  // To wait for the first canary would delay each release that mends an edit.
+  {
+    name: 'two-canaries',
+    breaks: ['blast'],
+    fault: 'A bad edit and the bad release after it each have a canary, for minReadySeconds.',
+  },
+];
 
 /** Seeds and stories of `test/node-only/simulation`. */
 export const SIMULATIONS: readonly KnownFailure[] = [

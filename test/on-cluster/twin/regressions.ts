@@ -39,6 +39,8 @@ export const REGRESSIONS: Readonly<Record<string, Regression>> = {
     story: 'replicas=2 strategy=surge0 policy=restart minReady=20 : image 14 scale=1 25 image',
     copies: 10,
   },
+  // The canary of a superseded edit is gone before that of the release serves.
+  'two-canaries': { story: 'replicas=2 minReady=10 : bad-edit 6 bad-release rest revert' },
   // An edit rolls out under a full quota, as a release does.
   'full-quota': { story: 'replicas=2 strategy=both1 quota=2 : edit' },
   'full-quota-of-four': { story: 'replicas=4 quota=4 : edit' },
